@@ -13,6 +13,9 @@ public abstract record CibChange
     /// a new file leaves them alone.</summary>
     public const string LivePrefix = "live-";
 
+    /// <summary>The node attribute that says how far alerts were told. No plan depends on it.</summary>
+    public const string AlertsTold = "#alerts-told";
+
     /// <summary>Begins the names of node attributes that are capacities: what agents measured. They win over those of
     /// the cluster file.</summary>
     public const string CapacityPrefix = "utilization-";

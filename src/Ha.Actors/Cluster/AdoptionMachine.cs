@@ -168,6 +168,8 @@ internal static class AdoptionMachine
             }
 
             log = read!;
+            // Whoever follows the changes has to know the state that the next ones are made to.
+            turn.Moved([]);
         }
         else if (keepThrough < log.LastIndex)
         {

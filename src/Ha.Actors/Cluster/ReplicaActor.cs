@@ -145,7 +145,7 @@ public sealed class ReplicaActor(NodeHands hands) : UntypedActor, IWithTimers
         var past = _state.Log.Committed().ToValueList();
         if (!past.IsEmpty)
         {
-            hands.Watcher.Tell(new ReplicaEvent.Remembered(_state.Log.SnapshotCib.Status, ViewOf(_state), past));
+            hands.Watcher.Tell(new ReplicaEvent.Remembered(_state.Log.SnapshotCib, ViewOf(_state), past));
         }
 
         Publish([]);

@@ -154,7 +154,7 @@ public abstract record ReplicaEvent
     /// <param name="Before">What was known before these changes.</param>
     /// <param name="View">The state after them.</param>
     /// <param name="Changes">The changes, in order.</param>
-    public sealed record Remembered(Status Before, ReplicaView View, ValueList<CommittedChange> Changes) : ReplicaEvent;
+    public sealed record Remembered(Cib Before, ReplicaView View, ValueList<CommittedChange> Changes) : ReplicaEvent;
 
     /// <summary>The program of another node sent this. Only the node's watcher is told.</summary>
     public sealed record LetterCame(string From, ReadOnlyMemory<byte> Content) : ReplicaEvent;

@@ -91,6 +91,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
     private bool IsNews(CibChange change, Cib cib) => change switch
     {
         CibChange.RecordIntent => !_isWaiting,
+        CibChange.SetAttribute { Name: CibChange.AlertsTold } => false,
         CibChange.RecordResult result => _planned is not { Plan.Graph.HasLimits: false }
             || !CoordinatorMachine.IsOneLookOfSeveral(result, cib),
         _ => true,

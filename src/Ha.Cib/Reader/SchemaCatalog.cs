@@ -120,7 +120,7 @@ public static class SchemaCatalog
         List("events", "nodes, fencing, resources, attributes; the first three where not set"),
         List("attributes", "Of node attributes only these"),
         new("timeout", ValueKind.Duration, "30s", "How long a call may take"),
-        new("retry-for", ValueKind.Duration, "1h", "How long a receiver that does not answer is tried again; up to 1,024 events wait for it"),
+        new("retry-for", ValueKind.Duration, "1h", "How long a receiver that does not answer is tried again; later events wait for it"),
         Text("timestamp-format", "CRM_alert_timestamp, in the words of date(1); %H:%M:%S.%06N where not set"),
         Object("params", "What a program finds in its environment; for the others see alerts.ID.params"),
     ]);

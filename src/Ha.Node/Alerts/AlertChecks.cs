@@ -14,13 +14,27 @@ internal static class AlertChecks
 {
     /// <summary>What follows from a committed change.</summary>
     /// <param name="change">The change.</param>
-    /// <param name="ring">Hosts that the engine saw before it.</param>
-    /// <param name="cib">The information base after it.</param>
-    public static IEnumerable<AlertEvent> Of(CibChange change, ValueList<string> ring, Cib cib) => change switch
+    /// <param name="before">The status right before it.</param>
+    /// <param name="after">The status right after it.</param>
+    public static IEnumerable<AlertEvent> Of(CibChange change, Status before, Status after) =>
+        change is CibChange.StartEpoch or CibChange.RecordFencing or CibChange.ConfirmOff
+            ? Of(change, after)
+                .Concat(MembersOf(before).Except(MembersOf(after)).Select(node => OfNode(node, "lost")))
+                .Concat(MembersOf(after).Except(MembersOf(before)).Select(node => OfNode(node, "member")))
+            : Of(change, after);
+
+    /// <summary>The node that coordinated before an epoch began, where that is another one whose program goes on; else
+    /// null.</summary>
+    public static string? Predecessor(Status before, Status after, string self) => after.Nodes.FirstOrDefault(node =>
+        (node.Id == before.CoordinatorId || node.Name == before.CoordinatorId)
+        && node.Name != self && node.IsProcessUp == true)?.Name;
+
+    private static IEnumerable<string> MembersOf(Status status) =>
+        status.Nodes.Where(node => node.IsMember == true).Select(node => node.Name);
+
+    private static IEnumerable<AlertEvent> Of(CibChange change, Status after) => change switch
     {
-        CibChange.StartEpoch start => ring.Except(start.Ring).Select(node => OfNode(node, "lost"))
-            .Concat(start.Ring.Except(ring).Select(node => OfNode(node, "member"))),
-        CibChange.RecordFencing done when cib.Status.Fencing.FirstOrDefault(one => one.Id == done.RequestId)
+        CibChange.RecordFencing done when after.Fencing.FirstOrDefault(one => one.Id == done.RequestId)
             is { } record =>
             [OfFencing(record, done.State == FencingState.Succeeded, done.Error)],
         CibChange.ConfirmOff confirm => [new AlertEvent("fencing", confirm.Node, Map(

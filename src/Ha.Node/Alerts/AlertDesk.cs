@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Ha.Actors.Cluster;
 using Ha.InformationBase;
 using Ha.Node.Hosting;
@@ -5,100 +6,74 @@ using Ha.Node.Hosting;
 namespace Ha.Node.Alerts;
 
 /// <summary>Of one alert: how many notices were told, were lost, and wait.</summary>
-internal sealed record AlertCounts(string Alert, long Told, long Lost, int Waiting);
+internal sealed record AlertCounts(string Alert, long Told, long Lost, int Waiting)
+{
+    /// <summary>Both together.</summary>
+    public AlertCounts With(AlertCounts other) =>
+        new(Alert, Told + other.Told, Lost + other.Lost, Waiting + other.Waiting);
+}
 
-/// <summary>Tells people of events by `alerts { }`. The coordinator does, for the whole cluster, so that each hears of
-/// it once. How far it is stands in the cluster's state, so that whoever takes over from a lost one goes on there. One
-/// receiver that hangs holds up nobody but itself.</summary>
+/// <summary>Tells people of events by `alerts { }`. Every node numbers the events alike, and the cluster's log says up
+/// to which number each recipient was told. The coordinator goes on from there, whoever was it before.</summary>
 internal sealed class AlertDesk : IDisposable
 {
-    // Events that are remembered for a coordinator that may be lost.
-    private const int MostRecent = 1024;
+    // The mark follows the log where nothing is to be told, too: no node has to look far back to learn that.
+    private const int ChangesBetweenMarks = 500;
 
-    // Events of one change have numbers of their own.
-    internal const long NumbersOfChange = 1000;
-
-    // What belongs together is marked together. What was told since the last mark is told again when the host dies.
-    private static readonly TimeSpan s_markDelay = TimeSpan.FromMilliseconds(100);
-
-    // Whoever leaves waits no longer until what it has told is marked.
-    private static readonly TimeSpan s_longestFarewell = TimeSpan.FromSeconds(2);
-
-    // What a coordinator that is gone may not have told any more, where it left no mark.
+    // What a coordinator that is gone may not have told any more, where nobody left a mark.
     private static readonly TimeSpan s_inherited = TimeSpan.FromSeconds(5);
 
-    private readonly string _incarnation;
-    private readonly IAlertReceiver _receiver;
-    private readonly TimeProvider _time;
-    private readonly Action<string> _log;
-    private readonly Func<string, Task<bool>> _mark;
+    private readonly AlertHands _hands;
     private readonly CancellationTokenSource _end = new();
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, AlertWay> _ways = new(StringComparer.Ordinal);
-    private readonly Queue<Recent> _recent = new();
+    private readonly ConcurrentDictionary<string, AlertCounts> _counts = new(StringComparer.Ordinal);
     private readonly EventTimes _times = new();
-    private readonly Dictionary<string, string> _marks = new(StringComparer.Ordinal);
-    private CancellationTokenSource _generation;
-    private TaskCompletionSource _mayTell = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private Configuration? _configuration;
-    private bool _isOurs;
-    private Teller? _teller;
-    private ValueList<string>? _ring;
-    private long _sequence;
-    private string _marked = "";
-    private Marking _marking;
+
+    // All marks that were heard of. The state forgets that of a node which is fenced, leaves, or starts anew.
+    private AlertMark? _mark;
+    private AlertShift? _shift;
+    private string? _predecessor;
+    private long _index = -1;
     private long _askedAt;
+    private bool _isOver;
 
     /// <summary>Begins.</summary>
-    /// <param name="incarnation">Of this program.</param>
+    /// <param name="past">The node's history; null where it keeps none.</param>
     /// <param name="receiver">The way out.</param>
     /// <param name="time">The clock.</param>
     /// <param name="log">What should be read.</param>
-    /// <param name="mark">Puts a text into the cluster's state, as <see cref="AlertMark.Attribute"/> of this node; false
-    /// where that is not possible now.</param>
+    /// <param name="mark">Puts a text into the cluster's state, as <see cref="AlertMark.Attribute"/> of this node,
+    /// where that is possible.</param>
     public AlertDesk(
-        string incarnation, IAlertReceiver receiver, TimeProvider time, Action<string> log,
-        Func<string, Task<bool>> mark)
-    {
-        _incarnation = incarnation;
-        (_receiver, _time, _log, _mark) = (receiver, time, log, mark);
-        _generation = CancellationTokenSource.CreateLinkedTokenSource(_end.Token);
-    }
+        AlertPast? past, IAlertReceiver receiver, TimeProvider time, Action<string> log, Func<string, Task> mark) =>
+        _hands = new AlertHands(
+            new AlertBook(past), receiver, time, log, mark,
+            more => _counts.AddOrUpdate(more.Alert, more, (_, known) => known.With(more)), _end.Token);
 
     /// <summary>By alert: how many notices were told, were lost, and wait.</summary>
-    public IReadOnlyList<AlertCounts> Counts
-    {
-        get
-        {
-            lock (_gate)
-            {
-                return
-                [
-                    .. _ways.GroupBy(way => way.Key.Split('/')[0], way => way.Value.Counts)
-                        .Select(ways => new AlertCounts(
-                            ways.Key, ways.Sum(one => one.Told), ways.Sum(one => one.Lost),
-                            ways.Sum(one => one.Waiting))),
-                ];
-            }
-        }
-    }
+    public IReadOnlyList<AlertCounts> Counts =>
+    [
+        .. (Volatile.Read(ref _shift)?.Ways ?? []).Select(way => new AlertCounts(way.Alert.Id, 0, 0, way.Waiting))
+            .Concat(_counts.Values).GroupBy(counts => counts.Alert)
+            .Select(all => all.Aggregate((one, other) => one.With(other))),
+    ];
 
-    /// <summary>True until everything that can be told is, and the others know it; asked again and again by whoever
-    /// wants to leave, for 2 s at most.</summary>
+    /// <summary>True until everything that can be told is; asked again and again by whoever wants to leave, and may be
+    /// the last one, for 2 s at most.</summary>
     public bool IsTelling
     {
         get
         {
             lock (_gate)
             {
-                if (_marking == Marking.Idle && !_ways.Values.Any(way => way.IsTelling))
+                if (_shift?.Ways.Any(way => way.IsTelling) != true)
                 {
                     _askedAt = 0;
                     return false;
                 }
 
-                _askedAt = _askedAt == 0 ? _time.GetTimestamp() : _askedAt;
-                return _time.GetElapsedTime(_askedAt) < s_longestFarewell;
+                _askedAt = _askedAt == 0 ? _hands.Time.GetTimestamp() : _askedAt;
+                return _hands.Time.GetElapsedTime(_askedAt) < AlertShift.LongestFarewell;
             }
         }
     }
@@ -110,264 +85,116 @@ internal sealed class AlertDesk : IDisposable
     /// <param name="now">The time of day.</param>
     /// <param name="behind">How far the cluster's clock is behind it.</param>
     public void Hear(
-        Status before, ReplicaView view, ValueList<CommittedChange> changes, DateTimeOffset now,
-        TimeSpan behind = default)
+        Cib before, ReplicaView view, ValueList<CommittedChange> changes, DateTimeOffset now, TimeSpan behind = default)
     {
         lock (_gate)
         {
-            // As the status has them that was there before anything was heard; it may have a name in place of the id.
-            _ring ??= before.Nodes.Where(node => node.IsMember == true).Select(node => node.Name).ToValueList();
-            _teller ??= before.Nodes
-                .Where(node => node.Id == before.CoordinatorId || node.Name == before.CoordinatorId)
-                .Select(node => new Teller(node.Name, node.Incarnation)).FirstOrDefault() ?? new Teller("", "");
-            Follow(view.Cib.Configuration);
-            foreach (var committed in changes.Where(committed => committed.Refusal.Length == 0))
+            var (heard, known) = (_index, view.CommitIndex - changes.Count);
+            _index = view.CommitIndex;
+            if (_isOver || view.Cib.Configuration.Alerts.IsEmpty)
             {
-                if (committed.Change is CibChange.SetAttribute { Name: AlertMark.Attribute, Value: { } text } set)
-                {
-                    _marks[set.Node] = text;
-                }
-
-                var at = _times.Of(committed.Change, now, behind);
-                if (committed.Change is CibChange.StartEpoch start)
-                {
-                    Begin(before, start, view, now);
-                }
-
-                var number = committed.Index * NumbersOfChange;
-                foreach (var happened in AlertChecks.Of(committed.Change, _ring.Value, view.Cib))
-                {
-                    var recent = new Recent(number++, happened, at, _teller);
-                    _recent.Enqueue(recent);
-                    if (_isOurs)
-                    {
-                        Tell(view.Cib, recent, _ => true);
-                    }
-                }
-
-                _ring = committed.Change is CibChange.StartEpoch { Ring: var next } ? next : _ring;
+                _shift?.Close();
+                (_shift, _predecessor) = (null, null);
+                Forget(view.CommitIndex);
+                return;
             }
 
-            while (_recent.Count > MostRecent)
+            if (known != heard)
             {
-                _recent.Dequeue();
+                Skip(known, (changes.IsEmpty ? view.Cib : before).Status);
             }
 
-            Permit(view);
-            if (view.IsCoordinator && _marked.Length == 0 && !view.Cib.Configuration.Alerts.IsEmpty)
+            foreach (var committed in changes)
             {
-                Moved();
+                var after = committed.Index == view.CommitIndex
+                    ? view.Cib : CibChanges.Apply(before, committed.Change).Cib;
+                Take(committed, before.Status, after, view.Self, _times.Of(committed.Change, now, behind));
+                before = after;
             }
+
+            if (view.IsCoordinator)
+            {
+                _shift ??= new AlertShift(
+                    _hands, view, _mark ?? new AlertMark(_hands.Book.Before(now - s_inherited), default), _predecessor);
+            }
+
+            _shift?.Follow(view, AlertEntry.EndOf(known));
         }
     }
 
-    // An epoch says who tells. One that is read again was another program's, of this host or of others.
-    private void Begin(Status before, CibChange.StartEpoch start, ReplicaView view, DateTimeOffset now)
+    /// <summary>The program ends in order: it tells no more, and the others hear how far it came.</summary>
+    public Task Leave()
     {
-        var isMember = EventOrigin.IsIn(start, _incarnation);
-        _isOurs = isMember && start.Coordinator == view.Self;
-        var next = new Teller(
-            start.Coordinator,
-            start.Members.FirstOrDefault(member => member.Node == start.Coordinator)?.Incarnation ?? "");
-        TakeOver(before, start, next, view.Cib, _isOurs ? now : null);
-        _teller = next;
-        if (!isMember && _ways.Count > 0)
+        lock (_gate)
         {
-            // Others have taken over what we had still to tell.
-            _ways.Clear();
-            _generation.Cancel();
-            _generation = CancellationTokenSource.CreateLinkedTokenSource(_end.Token);
+            _isOver = true;
+            return HandOver();
         }
-    }
-
-    // What waits goes by the settings of now: they may have been the reason why it waits.
-    private void Follow(Configuration configuration)
-    {
-        if (ReferenceEquals(configuration, _configuration))
-        {
-            return;
-        }
-
-        _configuration = configuration;
-        var names = configuration.Alerts.SelectMany(alert => alert.Recipients.DefaultIfEmpty("")
-            .Select(recipient => (Name: AlertMark.NameOf(alert, recipient), Alert: alert))).ToLookup(pair => pair.Name);
-        foreach (var (name, way) in _ways)
-        {
-            way.Alert = names[name].FirstOrDefault().Alert;
-        }
-    }
-
-    // Without an epoch others may have taken over: what waits, waits until that is known.
-    private void Permit(ReplicaView view)
-    {
-        if (view.IsActive)
-        {
-            _mayTell.TrySetResult();
-        }
-        else if (_mayTell.Task.IsCompleted)
-        {
-            _mayTell = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        }
-
-        _marked = view.IsCoordinator ? _marked : "";
     }
 
     /// <summary>Ends what is under way.</summary>
     public void Dispose()
     {
+        lock (_gate)
+        {
+            _isOver = true;
+            _shift?.Close();
+        }
+
         _end.Cancel();
-        _generation.Dispose();
         _end.Dispose();
     }
 
-    // What nodes that are gone had still to tell, a coordinator or one that had been it before, is the new
-    // coordinator's. The time is null where that is another node: it may be gone before it is through, too.
-    private void TakeOver(Status before, CibChange.StartEpoch start, Teller next, Cib cib, DateTimeOffset? now)
+    // Nobody has to be told of a time without alerts.
+    private void Forget(long index)
     {
-        var inherited = _marks.TryGetValue(next.Node, out var own) ? AlertMark.Read(own) : null;
-        var gone = _recent.Select(recent => recent.Teller).Append(_teller!).Distinct()
-            .Where(teller => teller.IsGone(start)).ToList();
-        foreach (var teller in gone)
-        {
-            // Whoever left in order has no attributes any more.
-            var mark = _marks.Remove(teller.Node, out var text) ? AlertMark.Read(text)
-                : before.Find(teller.Node) is { } node ? AlertMark.Of(node) : null;
-            inherited = mark?.With(inherited) ?? inherited;
-            if (now is not null && mark is not null)
-            {
-                Resume(cib, mark);
-            }
+        _hands.Book.BeginAfter(index);
+        _mark = null;
+    }
 
-            foreach (var recent in _recent.Where(recent => recent.Teller == teller))
-            {
-                recent.Teller = next;
-                if (now is not null && mark is not null)
-                {
-                    Tell(cib, recent, way => recent.Number > mark.HandledBy(way));
-                }
-                else if (teller == _teller && now - recent.At <= s_inherited)
-                {
-                    Tell(cib, recent, _ => true);
-                }
-            }
+    // The log goes on at a place up to which this program has not heard it: it has just begun, or was away for long.
+    private void Skip(long index, Status status)
+    {
+        _ = HandOver();
+        _hands.Book.BeginAfter(index);
+        _mark = status.Nodes.Select(AlertMark.Of).Aggregate(_mark, (all, one) => one?.With(all) ?? all);
+    }
+
+    private void Take(CommittedChange committed, Status before, Cib after, string self, DateTimeOffset at)
+    {
+        if (after.Configuration.Alerts.IsEmpty)
+        {
+            Forget(committed.Index);
+            return;
         }
 
-        // It may be gone, too, before it can say how far it is.
-        if (gone.Count > 0 && inherited is not null)
+        switch (committed.Change)
         {
-            _marks[next.Node] = inherited.ToString();
+            case CibChange.SetAttribute { Name: AlertMark.Attribute, Value: { } text } set:
+                var mark = AlertMark.Read(text);
+                _mark = mark.With(_mark);
+                _predecessor = mark.IsLast && set.Node == _predecessor ? null : _predecessor;
+                _shift?.Hear(set.Node, mark);
+                break;
+            case CibChange.StartEpoch start when start.Coordinator != self:
+                _ = HandOver();
+                break;
+            case CibChange.StartEpoch:
+                _predecessor = AlertChecks.Predecessor(before, after.Status, self);
+                break;
+        }
+
+        var entries = AlertEntry.Of(committed, before, after, at).ToList();
+        if (entries.Count > 0 || committed.Change is CibChange.StartEpoch || committed.Index % ChangesBetweenMarks == 0)
+        {
+            _hands.Book.Add(committed.Index, entries);
         }
     }
 
-    private void Resume(Cib cib, AlertMark mark)
+    private Task HandOver()
     {
-        foreach (var alert in cib.Configuration.Alerts)
-        {
-            foreach (var recipient in alert.Recipients.DefaultIfEmpty(""))
-            {
-                var name = AlertMark.NameOf(alert, recipient);
-                WayTo(alert, name).Resume(mark.HandledBy(name));
-            }
-        }
-    }
-
-    private void Tell(Cib cib, Recent recent, Func<string, bool> isOwed)
-    {
-        _sequence++;
-        foreach (var alert in cib.Configuration.Alerts.Where(alert => AlertChecks.IsAsked(alert, recent.Happened)))
-        {
-            foreach (var recipient in alert.Recipients.DefaultIfEmpty(""))
-            {
-                var name = AlertMark.NameOf(alert, recipient);
-                if (isOwed(name))
-                {
-                    WayTo(alert, name).Add(AlertNotice.Of(
-                        alert, recipient, recent.Number, recent.Happened, recent.At, cib, _sequence));
-                }
-            }
-        }
-    }
-
-    private AlertWay WayTo(Alert alert, string name)
-    {
-        if (!_ways.TryGetValue(name, out var way))
-        {
-            _ways.Add(name, way = new AlertWay(
-                alert, _receiver, _time, _log, Moved, () => Volatile.Read(ref _mayTell).Task, _generation.Token));
-        }
-
-        return way;
-    }
-
-    private void Moved()
-    {
-        if (Interlocked.Exchange(ref _marking, Marking.Due) == Marking.Idle)
-        {
-            _ = MarkSoon();
-        }
-    }
-
-    // One after the other: an old mark that came in last would have others tell everything again.
-    private async Task MarkSoon()
-    {
-        try
-        {
-            do
-            {
-                await Task.Delay(s_markDelay, _time, _end.Token).ConfigureAwait(false);
-                Interlocked.Exchange(ref _marking, Marking.Busy);
-                await MarkOnce().ConfigureAwait(false);
-            }
-            while (Interlocked.CompareExchange(ref _marking, Marking.Idle, Marking.Busy) != Marking.Busy);
-        }
-        catch (OperationCanceledException)
-        {
-            // The program ends.
-        }
-    }
-
-    private async Task MarkOnce()
-    {
-        string text;
-        lock (_gate)
-        {
-            text = AlertMark.TextOf(
-                _recent.Where(recent => _ways.Count == 0).Select(recent => recent.Number).DefaultIfEmpty().Max(),
-                _ways.Select(way => (way.Key, way.Value.Handled, way.Value.IsLate)));
-            (text, _marked) = (text == _marked ? "" : text, text);
-        }
-
-        if (text.Length > 0 && !await _mark(text).ConfigureAwait(false))
-        {
-            _marked = "";
-        }
-    }
-
-    private enum Marking
-    {
-        Idle,
-        Due,
-        Busy,
-    }
-
-    /// <summary>A program that tells, or had to.</summary>
-    private sealed record Teller(string Node, string Incarnation)
-    {
-        /// <summary>It is not in an epoch: one that was started anew is another one.</summary>
-        public bool IsGone(CibChange.StartEpoch start) => Node.Length > 0 && !start.Members.Any(member =>
-            member.Node == Node
-            && (Incarnation.Length == 0 || Incarnation.StartsWith(member.Incarnation, StringComparison.Ordinal)));
-    }
-
-    private sealed class Recent(long number, AlertEvent happened, DateTimeOffset at, Teller teller)
-    {
-        public long Number => number;
-
-        public AlertEvent Happened => happened;
-
-        public DateTimeOffset At => at;
-
-        /// <summary>Who has to tell it.</summary>
-        public Teller Teller { get; set; } = teller;
+        (var shift, _shift) = (_shift, null);
+        _mark = shift?.Mark.With(_mark) ?? _mark;
+        return shift?.HandOver() ?? Task.CompletedTask;
     }
 }

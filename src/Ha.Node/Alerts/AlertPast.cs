@@ -1,91 +1,71 @@
-using Ha.Actors.Cluster;
 using Ha.History;
-using Ha.InformationBase;
 using Ha.Node.Hosting;
 
 namespace Ha.Node.Alerts;
 
-/// <summary>What the desk hears, in order. A program that starts remembers what its log has; where somebody waits for
-/// what was before that, the node's history has it.</summary>
-/// <param name="desk">The desk.</param>
+/// <summary>Events that somebody still waits for, and that this program did not see or no longer has in memory: the
+/// node's history has the changes that they came of.</summary>
 /// <param name="read">Asks the history for steps of the state.</param>
-internal sealed class AlertPast(
-    AlertDesk desk, Func<HistoryQuery, CancellationToken, Task<HistoryAnswer>> read) : IDisposable
+/// <param name="time">The clock.</param>
+internal sealed class AlertPast(Func<HistoryQuery, CancellationToken, Task<HistoryAnswer>> read, TimeProvider time)
 {
-    private readonly CancellationTokenSource _end = new();
+    // A node that was away gets what it missed from the others, some seconds after it has joined them.
+    private const int MostTries = 12;
+    private static readonly TimeSpan s_retryDelay = TimeSpan.FromSeconds(5);
 
-    // Only the thread that hears what happens asks for it.
-    private Task _before = Task.CompletedTask;
+    private readonly Lock _gate = new();
 
-    /// <summary>What the log had when the program began.</summary>
-    public void Remember(ReplicaEvent.Remembered past, DateTimeOffset now)
+    // One reading at a time is enough beside a takeover.
+    private Task _reading = Task.CompletedTask;
+
+    /// <summary>The events above one number and up to another; after a minute those that can be had.</summary>
+    public async Task<AlertPage> Between(long above, long through, CancellationToken cancel)
     {
-        if (OldestOwed(past) is { } oldest && oldest < past.Changes[0].Index)
+        for (var tries = 1; ; tries++)
         {
-            _before = Task.Run(() => Recall(past, oldest), _end.Token);
+            Task<AlertPage> reading;
+            lock (_gate)
+            {
+                _reading = reading = _reading.ContinueWith(
+                    _ => Read(above, through, cancel), cancel, TaskContinuationOptions.None, TaskScheduler.Default)
+                    .Unwrap();
+            }
+
+            var page = await reading.ConfigureAwait(false);
+            if (page.IsWhole || tries == MostTries)
+            {
+                return page;
+            }
+
+            await Task.Delay(s_retryDelay, time, cancel).ConfigureAwait(false);
         }
-
-        Then(() => desk.Hear(past.Before, past.View, past.Changes, now));
-    }
-
-    /// <summary>What happens from then on; see <see cref="AlertDesk.Hear"/>.</summary>
-    public void Hear(
-        Status before, ReplicaView view, ValueList<CommittedChange> changes, DateTimeOffset now, TimeSpan behind) =>
-        Then(() => desk.Hear(before, view, changes, now, behind));
-
-    /// <summary>Ends what is under way.</summary>
-    public void Dispose()
-    {
-        _end.Cancel();
-        _end.Dispose();
-    }
-
-    private void Then(Action act)
-    {
-        if (_before.IsCompleted)
-        {
-            act();
-        }
-        else
-        {
-            _before = _before.ContinueWith(
-                _ => act(), _end.Token, TaskContinuationOptions.None, TaskScheduler.Default);
-        }
-    }
-
-    // The place in the log of the first event that somebody may have to be told of; null where nobody waits.
-    private static long? OldestOwed(ReplicaEvent.Remembered past)
-    {
-        var waited = past.View.Cib.Status.Nodes.Select(AlertMark.Of)
-            .SelectMany(mark => mark is null ? [] : mark.Late.Select(way => way.Value)).ToList();
-        return waited.Count == 0 || past.View.Cib.Configuration.Alerts.IsEmpty
-            ? null : waited.Min() / AlertDesk.NumbersOfChange;
     }
 
     // From the last whole state before it; where changes are missing, from the next one on.
-    private async Task Recall(ReplicaEvent.Remembered past, long oldest)
+    private async Task<AlertPage> Read(long above, long through, CancellationToken cancel)
     {
+        var (first, last) = ((above + 1) / AlertEntry.NumbersOfChange, through / AlertEntry.NumbersOfChange);
         var whole = await read(
-            new HistoryQuery
-            {
-                Max = 1, Below = (oldest * 2) + 2, IsWanted = item => item is PastStep { IsWhole: true },
-            },
-            _end.Token).ConfigureAwait(false);
+            new HistoryQuery { Max = 1, Below = first * 2, IsWanted = item => item is PastStep { IsWhole: true } },
+            cancel).ConfigureAwait(false);
         var steps = await read(
             new HistoryQuery
             {
-                Max = int.MaxValue, Above = whole.Items is [var first] ? first.Number - 1 : 0,
-                Below = past.Changes[0].Index * 2,
+                Max = int.MaxValue, Above = whole.Items is [var state] ? state.Number - 1 : 0, Below = (last * 2) + 1,
             },
-            _end.Token).ConfigureAwait(false);
-        var player = new StepPlayer();
+            cancel).ConfigureAwait(false);
+        var (player, entries, played) = (new StepPlayer(), new List<AlertEntry>(), 0L);
         foreach (var step in steps.Items.OfType<PastStep>())
         {
             var before = player.Cib;
-            if (player.Play(step) is { } committed)
+            if (player.Play(step) is { } committed && committed.Index >= first)
             {
-                desk.Hear(before!.Status, past.View with { Cib = player.Cib! }, [committed], step.At);
+                played++;
+                entries.AddRange(AlertEntry.Of(committed, before!.Status, player.Cib!, step.At)
+                    .Where(entry => entry.Number > above && entry.Number <= through));
             }
         }
+
+        return new AlertPage(entries, through, IsWhole: played > last - first);
     }
 }

@@ -1,151 +1,142 @@
-using System.Threading.Channels;
 using Ha.InformationBase;
 
 namespace Ha.Node.Alerts;
 
-/// <summary>The way to one recipient of one alert: one notice after the other, in order. One that a silent receiver did
+/// <summary>The way to one recipient of one alert: one event after the other, in order. One that a silent receiver did
 /// not get is tried again, ever more seldom, until it is too old.</summary>
 internal sealed class AlertWay
 {
-    /// <summary>What waits beyond this is lost, and said to be.</summary>
-    public const int MostWaiting = 1024;
-
     private static readonly TimeSpan s_firstDelay = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_longestDelay = TimeSpan.FromMinutes(1);
 
-    private readonly string _name;
-    private Alert? _alert;
-    private readonly IAlertReceiver _receiver;
-    private readonly TimeProvider _time;
-    private readonly Action<string> _log;
-    private readonly Action _moved;
-    private readonly Func<Task> _mayTell;
-    private readonly Channel<AlertNotice> _waiting = Channel.CreateBounded<AlertNotice>(MostWaiting);
+    private readonly string _recipient;
+    private readonly AlertHands _hands;
+    private readonly AlertShift _shift;
+    private readonly CancellationTokenSource _closed = new();
+    private readonly Lock _gate = new();
+    private volatile Alert _alert;
+    private volatile bool _isSilent;
     private long _handled;
-    private long _last;
-    private long _told;
-    private long _lost;
-    private bool _isSilent;
 
     /// <summary>Begins.</summary>
     /// <param name="alert">Its settings.</param>
-    /// <param name="receiver">The way out.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="log">What should be read.</param>
-    /// <param name="moved">Hears that <see cref="Handled"/> or <see cref="IsLate"/> is another.</param>
-    /// <param name="mayTell">Completes when it may go on.</param>
-    /// <param name="end">Ends it.</param>
-    public AlertWay(
-        Alert alert, IAlertReceiver receiver, TimeProvider time, Action<string> log, Action moved, Func<Task> mayTell,
-        CancellationToken end)
+    /// <param name="recipient">Whom it tells; empty for nobody.</param>
+    /// <param name="handled">The number up to which there is nothing to tell.</param>
+    /// <param name="hands">What it works with.</param>
+    /// <param name="shift">Says when it may go on, and hears how far it is.</param>
+    public AlertWay(Alert alert, string recipient, long handled, AlertHands hands, AlertShift shift)
     {
-        (_name, _alert) = (alert.Id, alert);
-        (_receiver, _time, _log, _moved, _mayTell) = (receiver, time, log, moved, mayTell);
-        _ = Carry(end);
+        (_alert, _recipient, _handled, _hands, _shift) = (alert, recipient, handled, hands, shift);
+        Ended = Task.Run(Carry);
     }
 
-    /// <summary>The settings by which it tells; null where it is configured no more: what waits is dropped then.
-    /// </summary>
-    public Alert? Alert
+    /// <summary>The settings by which it tells.</summary>
+    public Alert Alert
     {
-        get => Volatile.Read(ref _alert);
-        set => Volatile.Write(ref _alert, value);
+        get => _alert;
+        set => _alert = value;
     }
 
-    /// <summary>The number of the last notice that was told, or given up.</summary>
+    /// <summary>The number up to which every event was told, given up, or not asked for.</summary>
     public long Handled => Volatile.Read(ref _handled);
 
-    /// <summary>Something waits.</summary>
-    public bool IsLate => Handled < Volatile.Read(ref _last);
+    /// <summary>How many events in memory wait for it.</summary>
+    public int Waiting => _hands.Book.Above(Handled).Count(entry => AlertChecks.IsAsked(_alert, entry.Happened));
 
     /// <summary>Something is on its way to a receiver that answers.</summary>
-    public bool IsTelling => IsLate && !Volatile.Read(ref _isSilent);
+    public bool IsTelling => !_isSilent && Waiting > 0;
 
-    /// <summary>How many were told, were lost, and wait.</summary>
-    public (long Told, long Lost, int Waiting) Counts => (
-        Volatile.Read(ref _told), Volatile.Read(ref _lost), _waiting.Reader.Count + (IsLate ? 1 : 0));
+    /// <summary>Completes when it is closed, and what was under way has its answer.</summary>
+    public Task Ended { get; }
 
-    /// <summary>Another node told this receiver everything up to a number.</summary>
-    public void Resume(long handled)
+    /// <summary>It begins nothing more.</summary>
+    public void Close() => _ = _closed.CancelAsync();
+
+    /// <summary>There is nothing left to tell up to a number.</summary>
+    public void Pass(long number)
     {
-        Volatile.Write(ref _handled, Math.Max(Handled, handled));
-        Volatile.Write(ref _last, Math.Max(Volatile.Read(ref _last), handled));
-    }
-
-    /// <summary>Takes a notice over. Never waits.</summary>
-    public void Add(AlertNotice notice)
-    {
-        if (_waiting.Writer.TryWrite(notice))
+        lock (_gate)
         {
-            Volatile.Write(ref _last, notice.Number);
-        }
-        else
-        {
-            Lose(notice, $"{MostWaiting} wait already");
+            Volatile.Write(ref _handled, Math.Max(_handled, number));
         }
     }
 
-    private async Task Carry(CancellationToken end)
+    private async Task Carry()
     {
         try
         {
-            await foreach (var notice in _waiting.Reader.ReadAllAsync(end).ConfigureAwait(false))
+            while (true)
             {
-                await Carry(notice, end).ConfigureAwait(false);
-                Volatile.Write(ref _handled, notice.Number);
-                _moved();
+                await _shift.MayTell(_closed.Token).ConfigureAwait(false);
+                var page = await _hands.Book.After(Handled, _closed.Token).ConfigureAwait(false);
+                if (!page.IsWhole)
+                {
+                    Lose("this node's history lacks events that may not have been told; see: ha events");
+                }
+
+                foreach (var entry in page.Entries)
+                {
+                    await Carry(entry).ConfigureAwait(false);
+                    Pass(entry.Number);
+                    _shift.Moved();
+                }
+
+                Pass(page.Through);
+                _shift.Moved();
             }
         }
         catch (OperationCanceledException)
         {
-            // The program ends.
+            // Another node goes on, or nobody wants to be told any more.
         }
     }
 
-    private async Task Carry(AlertNotice notice, CancellationToken end)
+    private async Task Carry(AlertEntry entry)
     {
-        var began = _time.GetTimestamp();
+        var began = _hands.Time.GetTimestamp();
         for (var delay = s_firstDelay; ; delay = delay * 2 < s_longestDelay ? delay * 2 : s_longestDelay)
         {
-            await _mayTell().WaitAsync(end).ConfigureAwait(false);
-            end.ThrowIfCancellationRequested();
-            if (Alert is not { } alert)
+            await _shift.MayTell(_closed.Token).ConfigureAwait(false);
+            var alert = _alert;
+            if (entry.Number <= Handled || !AlertChecks.IsAsked(alert, entry.Happened))
             {
                 return;
             }
 
-            var answer = await _receiver.Tell(notice with { Alert = alert }, end).ConfigureAwait(false);
-            Volatile.Write(ref _isSilent, answer is { IsFinal: false, Trouble.Length: > 0 });
+            var answer = await _hands.Receiver.Tell(AlertNotice.Of(alert, _recipient, entry, _shift.Cib), _hands.End)
+                .ConfigureAwait(false);
+            _isSilent = answer is { IsFinal: false, Trouble.Length: > 0 };
             if (answer.Trouble.Length == 0)
             {
-                Interlocked.Increment(ref _told);
+                _hands.Count(new AlertCounts(alert.Id, Told: 1, Lost: 0, Waiting: 0));
                 if (delay > s_firstDelay)
                 {
-                    _log($"alert {_name}: its receiver takes what waited");
+                    Say("its receiver takes what waited");
                 }
 
                 return;
             }
 
-            if (answer.IsFinal || _time.GetElapsedTime(began) + delay > alert.RetryFor)
+            if (answer.IsFinal || _hands.Time.GetElapsedTime(began) + delay > alert.RetryFor)
             {
-                Lose(notice, answer.Trouble);
+                Lose($"{answer.Trouble}; it was about: {AlertText.Of(entry.Happened)}");
                 return;
             }
 
             if (delay == s_firstDelay)
             {
-                _log($"alert {_name}: {answer.Trouble}; it is tried again for {alert.RetryFor.TotalMinutes:0.#} min");
-                _moved();
+                Say($"{answer.Trouble}; it is tried again for {alert.RetryFor.TotalMinutes:0.#} min");
             }
 
-            await Task.Delay(delay, _time, end).ConfigureAwait(false);
+            await Task.Delay(delay, _hands.Time, _closed.Token).ConfigureAwait(false);
         }
     }
 
-    private void Lose(AlertNotice notice, string why)
+    private void Lose(string why)
     {
-        Interlocked.Increment(ref _lost);
-        _log($"alert {_name}: {why}; it was about: {AlertText.Of(notice.Happened)}");
+        _hands.Count(new AlertCounts(_alert.Id, Told: 0, Lost: 1, Waiting: 0));
+        Say(why);
     }
+
+    private void Say(string text) => _hands.Log($"alert {_alert.Id}: {text}");
 }

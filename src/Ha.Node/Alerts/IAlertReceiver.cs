@@ -6,13 +6,13 @@ namespace Ha.Node.Alerts;
 /// <summary>What one receiver is told.</summary>
 /// <param name="Alert">How.</param>
 /// <param name="Recipient">Whom; empty for nobody.</param>
-/// <param name="Number">The event's place in the cluster's log: whoever gets the same one twice can know it.</param>
+/// <param name="Id">The same wherever and however often it is told.</param>
 /// <param name="Happened">What.</param>
 /// <param name="At">When.</param>
 /// <param name="Cluster">The cluster's name.</param>
 /// <param name="Variables">The same for a program: CRM_alert_NAME.</param>
 internal sealed record AlertNotice(
-    Alert Alert, string Recipient, long Number, AlertEvent Happened, DateTimeOffset At, string Cluster,
+    Alert Alert, string Recipient, string Id, AlertEvent Happened, DateTimeOffset At, string Cluster,
     ValueMap<string> Variables)
 {
     private const string Prefix = "CRM_alert_";
@@ -21,23 +21,17 @@ internal sealed record AlertNotice(
     /// <summary>What a receiver is told; with it what a program finds in its environment.</summary>
     /// <param name="alert">How it is told.</param>
     /// <param name="recipient">Whom; empty for nobody.</param>
-    /// <param name="number">The event's place in the cluster's log.</param>
-    /// <param name="happened">What it is told of.</param>
-    /// <param name="at">When it happened.</param>
+    /// <param name="entry">What it is told of.</param>
     /// <param name="cib">The cluster.</param>
-    /// <param name="sequence">Counts the events, so that they can be put in order.</param>
-    public static AlertNotice Of(
-        Alert alert, string recipient, long number, AlertEvent happened, DateTimeOffset at, Cib cib, long sequence) =>
-        new(
-            alert, recipient, number, happened, at, cib.Configuration.ClusterName,
-            VariablesOf(alert, happened, recipient, cib.Status.Find(happened.Node)?.Id ?? "", sequence, at)
-                .SetItem(Prefix + "id", IdOf(alert, number, at)));
-
-    /// <summary>The same wherever and however often it is told.</summary>
-    public string Id => IdOf(Alert, Number, At);
-
-    private static string IdOf(Alert alert, long number, DateTimeOffset at) =>
-        string.Create(CultureInfo.InvariantCulture, $"{number}-{at.ToUnixTimeSeconds()}-{alert.Id}");
+    public static AlertNotice Of(Alert alert, string recipient, AlertEntry entry, Cib cib)
+    {
+        var (number, happened, at, stamp) = entry;
+        var id = string.Create(CultureInfo.InvariantCulture, $"{number}-{stamp}-{alert.Id}");
+        return new(
+            alert, recipient, id, happened, at, cib.Configuration.ClusterName,
+            VariablesOf(alert, happened, recipient, cib.Status.Find(happened.Node)?.Id ?? "", number, at)
+                .SetItem(Prefix + "id", id));
+    }
 
     // Source: Pacemaker Explained, alerts.
     private static ValueMap<string> VariablesOf(

@@ -93,7 +93,7 @@ internal sealed class MailReceiver : IAlertReceiver
         {
             Date = notice.At,
             // The same one where it is told twice: many mailboxes then show it once.
-            MessageId = $"{notice.Number}.{notice.At.ToUnixTimeSeconds()}.{notice.Alert.Id}@ha",
+            MessageId = $"{string.Join('.', notice.Id.Split('-', 3))}@ha",
         };
     }
 }

@@ -67,7 +67,8 @@ internal static class AlertCommands
         var calls = alerts.SelectMany(alert => alert.Recipients.DefaultIfEmpty("").Select(async recipient =>
         {
             var answer = await receiver.Tell(
-                AlertNotice.Of(alert, recipient, 0, happened, now, cib, 0), cancel).ConfigureAwait(false);
+                AlertNotice.Of(alert, recipient, new AlertEntry(0, happened, now, now.ToUnixTimeSeconds()), cib),
+                cancel).ConfigureAwait(false);
             return new AlertTestResultReply(alert.Id, recipient, answer.Trouble);
         }));
         return new AlertTestReply { From = node, Results = await Task.WhenAll(calls).ConfigureAwait(false) };

@@ -53,7 +53,7 @@ internal sealed class EventLog
     {
         lock (_gate)
         {
-            _members.Begin(before ?? Status.Empty);
+            _members.Begin(before ?? Status.Empty, changes);
             foreach (var committed in changes.Where(committed => committed.Refusal.Length == 0))
             {
                 var happened = _times.Of(committed.Change, at, behind);
@@ -70,6 +70,20 @@ internal sealed class EventLog
             while (_last > 0 && _early.TryDequeue(out var early))
             {
                 Add(early.Item, early.At);
+            }
+        }
+    }
+
+    /// <summary>Takes note of who came and went before this program began. The events of that time are in the history.
+    /// </summary>
+    public void Remember(ValueList<CommittedChange> changes, Status before)
+    {
+        lock (_gate)
+        {
+            _members.Begin(before, changes);
+            foreach (var committed in changes.Where(committed => committed.Refusal.Length == 0))
+            {
+                _members.Of(committed.Change);
             }
         }
     }

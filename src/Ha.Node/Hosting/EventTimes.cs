@@ -28,7 +28,8 @@ internal sealed class EventTimes
         return _older ?? at;
     }
 
-    private static long? SecondsOf(CibChange change) => change switch
+    /// <summary>The second that a change names, by the cluster's clock; null where it names none.</summary>
+    public static long? SecondsOf(CibChange change) => change switch
     {
         CibChange.StartEpoch { At: var at } => at,
         CibChange.ReportNode { At: var at } => at,

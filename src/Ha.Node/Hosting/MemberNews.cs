@@ -1,3 +1,4 @@
+using Ha.Actors.Cluster;
 using Ha.InformationBase;
 
 namespace Ha.Node.Hosting;
@@ -10,18 +11,33 @@ internal sealed class MemberNews
     // Of the last epoch, sorted: every node tells it in the same order. Null before the first one that is heard of.
     private List<string>? _members;
 
-    /// <summary>A node that was away finds the last members in the state that it had.</summary>
-    public void Begin(Status before)
+    // The place in the log of the last change that was heard of.
+    private long _index = -1;
+
+    /// <summary>Changes come. Where they do not follow the last ones, the members are found in the state before them.
+    /// </summary>
+    public void Begin(Status before, ValueList<CommittedChange> changes)
     {
-        List<string> members = [.. before.Nodes.Where(node => node.IsMember == true).Select(node => node.Name)];
-        if (_members is null && members.Count > 0)
+        if (changes.IsEmpty)
         {
-            members.Sort(StringComparer.Ordinal);
-            _members = members;
+            return;
+        }
+
+        if (changes[0].Index != _index + 1)
+        {
+            // A host whose program has ended is a member of the engine, and of no epoch. One that joins looks the
+            // same for the moment until it has reported.
+            var hosts = before.Nodes.Where(node => node.IsMember == true).ToList();
+            var isSettled = hosts.Any(node => node.IsProcessUp == true);
+            var members = hosts.Where(node => !isSettled || node.Join != "pending").ToList();
+            _members = hosts.Count == 0 ? null : [.. members.Select(node => node.Name).Order(StringComparer.Ordinal)];
 
             // They left in order, and no epoch without them has begun.
-            _left.UnionWith(before.Nodes.Where(node => node.Expected == "down").Select(node => node.Name));
+            _left.Clear();
+            _left.UnionWith(members.Where(node => node.Expected == "down").Select(node => node.Name));
         }
+
+        _index = changes[changes.Count - 1].Index;
     }
 
     /// <summary>What a change means for the members: each node with a sentence.</summary>

@@ -61,7 +61,6 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     private readonly ClientBook _clients;
     private readonly AlertReceivers _receivers;
     private readonly AlertDesk _alerts;
-    private readonly AlertPast _told;
     private readonly PlanMemory _plans = new();
     private readonly MetricsDesk? _metrics;
     private readonly TaskCompletionSource<int> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -98,8 +97,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         _exchange = _history is null ? null : ExchangeOf(_history);
         _warmUp = new WarmUp(() => View, Now);
         _receivers = new AlertReceivers(secrets, text => Say(LogLevel.InfoLevel, text));
-        _alerts = new AlertDesk(_incarnation, _receivers, TimeProvider.System, Warn, MarkAlerts);
-        _told = new AlertPast(_alerts, (query, cancel) => Past(PastStreams.Steps, query, cancel));
+        _alerts = new AlertDesk(PastOfAlerts(), _receivers, TimeProvider.System, Warn, MarkAlerts);
         _metrics = MetricsDesk.Of(settings, _incarnation, this, _plans, () => _alerts.Counts);
         _systemd = new SystemdAgent(settings.RunFolder)
         {
@@ -138,7 +136,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
             Addresses = _addresses,
         };
         Hear<EverythingStopped>(OnEverythingStopped);
-        Hear<NodeEnding>(OnEnding);
+        Hear<NodeEnding>(ending => _ = OnEnding(ending));
         Hear<UnhandledMessage>(lost => _log.Error($"nobody knows a {lost.Message.GetType().Name}"));
         var hands = new NodeHands(config, _link, _store, agents, fenceAgents)
         {
@@ -253,7 +251,6 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
             await _metrics.DisposeAsync().ConfigureAwait(false);
         }
 
-        _told.Dispose();
         _exchange?.Dispose();
         _history?.Dispose();
         _alerts.Dispose();
@@ -346,6 +343,9 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         },
         PastStreams.Of(_events, _revisions, _steps, settings, () => View), HistoryProcess.Run, OnHistory);
 
+    private AlertPast? PastOfAlerts() => _history is null
+        ? null : new AlertPast((query, cancel) => Past(PastStreams.Steps, query, cancel), TimeProvider.System);
+
     private HistoryExchange ExchangeOf(HistoryKeeper history) => new(
         history, new ExchangePace(), () => PastExchange.PeersOf(View),
         (node, letter) => _node?.Tell(new ReplicaMessage.Post(node, letter)));
@@ -380,7 +380,8 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
 
         if (happened is ReplicaEvent.Remembered past)
         {
-            _told.Remember(past, _system.Scheduler.Now);
+            _events.Remember(past.Changes, past.Before.Status);
+            _alerts.Hear(past.Before, past.View, past.Changes, _system.Scheduler.Now);
         }
 
         if (happened is not ReplicaEvent.Moved moved)
@@ -388,15 +389,15 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
             return;
         }
 
-        var before = View.Cib.Status;
+        var before = View.Cib;
         View = moved.View;
         Volatile.Write(
             ref _inactiveAt,
             View.IsActive ? 0 : _inactiveAt != 0 ? _inactiveAt : TimeProvider.System.GetTimestamp());
         var now = _system.Scheduler.Now;
         var behind = now - DateTimeOffset.FromUnixTimeSeconds(View.Seconds(_system.Scheduler.MonotonicClock, now));
-        _events.Add(moved.Changes, now, before, behind);
-        _told.Hear(before, View, moved.Changes, now, behind);
+        _events.Add(moved.Changes, now, before.Status, behind);
+        _alerts.Hear(before, View, moved.Changes, now, behind);
         _revisions.Add(View, moved.Changes, now);
         _metrics?.Hear(View, moved.Changes);
         if (_history is not null)
@@ -438,9 +439,9 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         Volatile.Write(ref _saysBuild, false);
     }
 
-    private async Task<bool> MarkAlerts(string text) => View.IsActive && await Propose(
+    private Task MarkAlerts(string text) => !View.IsActive ? Task.CompletedTask : Propose(
         new CibChange.SetAttribute(_settings.Name, AlertMark.Attribute, text, IsPermanent: false, ""), _settings.Name,
-        s_statusTimeout, CancellationToken.None).ConfigureAwait(false) is ChangeOutcome.Ok;
+        s_statusTimeout, CancellationToken.None);
 
     private void OnEverythingStopped(EverythingStopped stopped)
     {
@@ -448,11 +449,16 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         _ = EndUnlessFenced();
     }
 
-    private void OnEnding(NodeEnding ending)
+    private async Task OnEnding(NodeEnding ending)
     {
         if (ending.Text.Length > 0)
         {
             _log.Write(ending.IsClean ? LogLevel.InfoLevel : LogLevel.ErrorLevel, ending.Text);
+        }
+
+        if (ending.IsClean)
+        {
+            await _alerts.Leave().ConfigureAwait(false);
         }
 
         _end.TrySetResult(ending.IsClean ? 0 : 1);

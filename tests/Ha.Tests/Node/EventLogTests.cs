@@ -38,6 +38,16 @@ public sealed class EventLogTests
     }
 
     [Fact]
+    public void A_node_that_missed_a_part_of_the_log_finds_the_members_in_the_state_after_it()
+    {
+        Commit(1, Epoch(1, "n1 n2", "n1 n2"));
+        CibChange[] missed = [Epoch(1, "n1 n2", "n1 n2"), new CibChange.ReportNode("n1", "i", [], 0, 1), Epoch(2, "n1", "n1 n2")];
+        var before = missed.Aggregate(Cib.Empty, (cib, change) => CibChanges.Apply(cib, change).Cib).Status;
+        _events.Add([new CommittedChange(3, 9, "r", "n1", Epoch(3, "n1 n2", "n1 n2"), "")], DateTimeOffset.UnixEpoch, before);
+        Assert.Equal("n2 joined", _events.After(0)[^1].Text);
+    }
+
+    [Fact]
     public void What_somebody_else_started_is_told_before_the_cluster_stops_it()
     {
         var agent = new AgentName("systemd", null, "postgresql@15-main");

@@ -1,3 +1,4 @@
+using Ha.Actors.Cluster;
 using Ha.InformationBase;
 using Ha.Node.Hosting;
 
@@ -16,7 +17,7 @@ public sealed class MemberNewsTests
         // It ended when its word was on its disk, and reads the rest when it is back.
         known = changes.Take(2).Aggregate(known, (cib, change) => CibChanges.Apply(cib, change).Cib);
         var back = new MemberNews();
-        back.Begin(known.Status);
+        back.Begin(known.Status, [new CommittedChange(1, 9, "", "", new CibChange.CheckDigest(), "")]);
         Assert.Equal(["", "n2 joined"], changes.Skip(2).Select(change => string.Join(", ", back.Of(change).Select(news => news.Text))));
     }
 

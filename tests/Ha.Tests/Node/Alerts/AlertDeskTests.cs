@@ -18,7 +18,7 @@ public sealed class AlertDeskTests : IDisposable
     private long _index;
 
     public AlertDeskTests() => _desk = new AlertDesk(
-        "n1", _receivers, TimeProvider.System,
+        null, _receivers, TimeProvider.System,
         text =>
         {
             lock (_log)
@@ -26,7 +26,7 @@ public sealed class AlertDeskTests : IDisposable
                 _log.Add(text);
             }
         },
-        _ => Task.FromResult(true));
+        _ => Task.CompletedTask);
 
     public void Dispose()
     {
@@ -132,13 +132,11 @@ public sealed class AlertDeskTests : IDisposable
 
     private void Hear(Alert alert, string coordinator, params CibChange[] changes)
     {
-        var before = _cib.Status;
-        _cib = changes.Aggregate(
-            _cib with { Configuration = _cib.Configuration with { Alerts = [alert] } },
-            (cib, change) => CibChanges.Apply(cib, change).Cib);
+        var before = _cib with { Configuration = _cib.Configuration with { Alerts = [alert] } };
+        _cib = changes.Aggregate(before, (cib, change) => CibChanges.Apply(cib, change).Cib);
+        var committed = changes.Select(change => new CommittedChange(1, ++_index, "", "n1", change, "")).ToValueList();
         _desk.Hear(
-            before, new ReplicaView("n1", _cib, new EpochState.Active(1, [], coordinator), 1, []),
-            changes.Select(change => new CommittedChange(1, ++_index, "", "n1", change, "")).ToValueList(), s_now);
+            before, new ReplicaView("n1", _cib, new EpochState.Active(1, [], coordinator), _index, []), committed, s_now);
     }
 
     private static List<string> Wait(Alert alert, int lines)

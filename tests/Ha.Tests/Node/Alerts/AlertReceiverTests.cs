@@ -152,6 +152,7 @@ public sealed class AlertReceiverTests : IDisposable
             [new("task", "start"), new("rsc", "vip"), new("desc", "it broke\r\nBcc: x@y")]));
         var cib = Cib.Empty with { Configuration = Configuration.Empty with { ClusterName = "web" } };
         return _receivers.Tell(
-            AlertNotice.Of(alert, recipient, 5001, happened, s_at, cib, 1), CancellationToken.None);
+            AlertNotice.Of(alert, recipient, new AlertEntry(5001, happened, s_at, s_at.ToUnixTimeSeconds()), cib),
+            CancellationToken.None);
     }
 }

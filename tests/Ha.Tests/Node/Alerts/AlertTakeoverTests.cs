@@ -1,66 +1,13 @@
 using Ha.Actors.Cluster;
-using Ha.History;
 using Ha.InformationBase;
 using Ha.Node.Alerts;
-using Ha.Node.Hosting;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Ha.Tests.Node.Alerts;
 
 /// <summary>Two nodes that hear the same log, and receivers that are dead for a while: each event arrives once.
 /// </summary>
-public sealed class AlertTakeoverTests : IDisposable
+public sealed partial class AlertTakeoverTests
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
-
-    private readonly FakeTimeProvider _time = new(DateTimeOffset.FromUnixTimeSeconds(1_000_000_000));
-    private readonly Receivers _receivers = new();
-    private readonly Dictionary<string, AlertDesk> _desks = [];
-    private readonly Dictionary<string, AlertPast> _ears = [];
-    private readonly StepLog _steps = new();
-    private readonly List<string> _log = [];
-    private readonly List<CommittedChange> _past = [];
-    private readonly Dictionary<string, string> _incarnations = new() { ["n1"] = "in1", ["n2"] = "in2" };
-    private Cib _cib = Cib.Empty with
-    {
-        Configuration = Configuration.Empty with
-        {
-            Alerts =
-            [
-                new Alert { Id = "ops", Path = Alert.Mail, Recipients = ["ana@x", "ben@x"] },
-                new Alert
-                {
-                    Id = "chat", Path = Alert.Webhook, Recipients = ["http://x"], RetryFor = TimeSpan.FromMinutes(20),
-                },
-            ],
-        },
-    };
-
-    private readonly Cib _first;
-    private long _index;
-
-    public AlertTakeoverTests()
-    {
-        _first = _cib;
-        foreach (var node in (string[])["n1", "n2"])
-        {
-            Add(node);
-        }
-    }
-
-    public void Dispose()
-    {
-        foreach (var ears in _ears.Values)
-        {
-            ears.Dispose();
-        }
-
-        foreach (var desk in _desks.Values)
-        {
-            desk.Dispose();
-        }
-    }
-
     [Fact]
     public void A_receiver_that_is_dead_for_ten_minutes_gets_each_event_once_and_holds_up_no_other()
     {
@@ -219,7 +166,7 @@ public sealed class AlertTakeoverTests : IDisposable
     {
         Commit(Epoch("n1", "n1", "n2"));
         var last = Commit(Failure(1));
-        Pass(TimeSpan.FromSeconds(1), () => AlertMark.Of(_cib.Status.Find("n1")!) is { Late.Count: 0 } mark && mark.All == last * 1000);
+        Pass(TimeSpan.FromSeconds(1), () => AlertMark.Of(_cib.Status.Find("n1")!) is { Late.Count: 0 } mark && mark.All == AlertEntry.EndOf(last));
         Pass(TimeSpan.FromSeconds(1), () => !_desks["n1"].IsTelling);
         Commit(new CibChange.LeaveNode("n1", _time.GetUtcNow().ToUnixTimeSeconds()));
         PowerOff("n1");
@@ -237,25 +184,21 @@ public sealed class AlertTakeoverTests : IDisposable
         _receivers.Dead.Add("ben@x");
         var last = Commit(Failure(1));
         Pass(TimeSpan.FromSeconds(1), () => IsMarked(last));
-        var (before, known) = (_cib, _index);
         var alone = _desks["n1"];
-        _ears.Remove("n1");
-        _desks.Remove("n1");
+        var (before, known) = Cut("n1");
         alone.Hear(
-            _cib.Status, new ReplicaView("n1", _cib, new EpochState.Inactive("cut", false, TimeSpan.Zero), 1, []), [],
+            before, new ReplicaView("n1", before, new EpochState.Inactive("cut", false, TimeSpan.Zero), known, []), [],
             _time.GetUtcNow());
         Commit(Epoch("n2", "n2"));
         _receivers.Dead.Clear();
         Pass(TimeSpan.FromMinutes(2), () => _receivers.Count("ben@x") == 4);
 
         // It comes back, and hears what happened meanwhile.
-        ValueList<CommittedChange> missed =
-        [
-            new CommittedChange(2, known + 1, "", "n2", Epoch("n2", "n2"), ""),
-            new CommittedChange(3, known + 9, "", "n2", Epoch("n2", "n1", "n2"), ""),
-        ];
-        alone.Hear(
-            before.Status, new ReplicaView("n1", _cib, new EpochState.Active(3, [], "n2"), 1, []), missed, _time.GetUtcNow());
+        lock (_desks)
+        {
+            alone.Hear(before, ViewOf("n1"), _past.Skip((int)known).ToValueList(), _time.GetUtcNow());
+        }
+
         Pass(TimeSpan.FromMinutes(2), () => true);
         alone.Dispose();
         Assert.Equal(["n1 is a member", "n2 is a member", "start of a1 on n2: no", "n1 is lost"], _receivers.Of("ben@x"));
@@ -263,18 +206,86 @@ public sealed class AlertTakeoverTests : IDisposable
     }
 
     [Fact]
-    public void What_is_too_old_or_too_much_is_lost_and_said_to_be()
+    public void What_is_too_old_is_lost_and_said_to_be()
     {
         Commit(Epoch("n1", "n1"));
         Pass(TimeSpan.FromSeconds(1), () => _receivers.Count("http://x") == 1);
         _receivers.Dead.Add("http://x");
-        Commit([.. Enumerable.Range(0, AlertWay.MostWaiting + 3).Select(Failure)]);
-        SpinWait.SpinUntil(() => Log().Count >= 2, s_patience);
-        Assert.Contains(Log(), line => line.StartsWith("alert chat: 1024 wait already; it was about: ", StringComparison.Ordinal));
+        Commit(Failure(0), Failure(1), Failure(2));
         Pass(TimeSpan.FromMinutes(21), () => Log().Contains("alert chat: dead; it was about: start of a0 on n2: no"));
-        var (_, told, lost, waiting) = _desks["n1"].Counts.Single(count => count.Alert == "chat");
-        Assert.Equal(1, told);
-        Assert.Equal(AlertWay.MostWaiting + 3, lost + waiting);
+        Until(() => _desks["n1"].Counts.Single(count => count.Alert == "chat") is { Told: 1, Lost: > 0 } counts
+            && counts.Lost + counts.Waiting == 3);
+    }
+
+    [Fact]
+    public void What_is_too_much_for_a_node_without_a_history_is_lost_and_said_to_be()
+    {
+        PowerOff("n1");
+        _hasHistory = false;
+        PowerOn("n1");
+        Commit(Epoch("n1", "n1"));
+        Until(() => _receivers.Count("http://x") == 1);
+        _receivers.Dead.Add("http://x");
+        Commit(Failure(0));
+        Until(() => Log().Count == 1);
+        Commit([.. Enumerable.Repeat(Failure(1), AlertBook.Limit + 3)]);
+        _receivers.Dead.Clear();
+        Pass(TimeSpan.FromSeconds(10), () => _receivers.Count("http://x") == 2 + AlertBook.Limit);
+        Assert.Contains("alert chat: this node's history lacks events that may not have been told; see: ha events", Log());
+    }
+
+    [Fact]
+    public void A_coordinator_that_hands_over_is_waited_for()
+    {
+        Commit(Epoch("n1", "n1", "n2"), Report("n1"), Report("n2"), Failure(1));
+        Until(() => s_recipients.All(recipient => _receivers.Count(recipient) == 3));
+
+        // No time passes: nothing of that is marked yet.
+        Commit(Epoch("n2", "n1", "n2"), Failure(2));
+        Until(() => s_recipients.All(recipient => _receivers.Of(recipient).Contains("start of a2 on n2: no")));
+        Assert.All(s_recipients, recipient => Assert.Equal(4, _receivers.Count(recipient)));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
+    public async Task Each_event_of_a_night_arrives_once_and_in_order(int seed)
+    {
+        var random = new Random(seed);
+        var coordinator = "n1";
+        List<string> expected = ["n1 is a member", "n2 is a member"];
+        _receivers.Dead.Add("ben@x");
+        Commit(Epoch("n1", "n1", "n2"), Report("n1"), Report("n2"));
+        for (var round = 0; round < 25; round++)
+        {
+            var (goes, stays) = random.Next(2) == 0 ? ("n1", "n2") : ("n2", "n1");
+            var last = Commit(Failure(round));
+            expected.AddRange([$"start of a{round} on n2: no", $"{goes} is lost", $"{goes} is a member"]);
+            Until(() => _receivers.Count("ana@x") >= expected.Count - 2 && _receivers.Count("http://x") >= expected.Count - 2);
+            if (random.Next(2) == 0)
+            {
+                Commit(new CibChange.LeaveNode(goes, 1));
+                await _desks[goes].Leave();
+            }
+            else
+            {
+                Pass(TimeSpan.Zero, () => AlertMark.Of(_cib.Status.Find(coordinator)) is { } mark
+                    && mark.All == AlertEntry.EndOf(last) && mark.Late.Count <= 1);
+            }
+
+            PowerOff(goes);
+            coordinator = stays;
+            last = Commit(Epoch(stays, stays) with { FenceBasis = [goes] });
+            Pass(TimeSpan.Zero, () => AlertMark.Of(_cib.Status.Find(stays))?.All >= AlertEntry.EndOf(last));
+            PowerOn(goes, random.Next(10));
+            Commit(Epoch(stays, "n1", "n2"), Report(goes));
+        }
+
+        _receivers.Dead.Clear();
+        Pass(TimeSpan.FromMinutes(2), () => s_recipients.All(one => _receivers.Count(one) >= expected.Count));
+        Assert.All(s_recipients, recipient => Assert.Equal(expected, _receivers.Of(recipient)));
     }
 
     [Fact]
@@ -282,201 +293,9 @@ public sealed class AlertTakeoverTests : IDisposable
     {
         var alert = new Alert { Id = "a", Path = "/x", Events = ["attributes"], Attributes = ["pingd"] };
         var told = new[] { "pingd", "other", AlertMark.Attribute }
-            .SelectMany(name => AlertChecks.Of(new CibChange.SetAttribute("n1", name, "1", false, ""), [], Cib.Empty))
+            .SelectMany(name => AlertChecks.Of(
+                new CibChange.SetAttribute("n1", name, "1", false, ""), Status.Empty, Status.Empty))
             .Where(happened => AlertChecks.IsAsked(alert, happened)).Select(happened => happened.Details["attribute_name"]);
         Assert.Equal(["pingd"], told);
-    }
-
-    private static CibChange.RecordResult Failure(int number) => new(
-        "n2", $"a{number}", new AgentName("ocf", "lab", "a"), new HistoryEntry
-        {
-            Id = "last", Operation = "start", ExitCode = 1, ExitReason = "no", TransitionKey = $"{number}:1:0:x",
-        }, new OperationFailure(true), 0);
-
-    private CibChange.StartEpoch Epoch(string coordinator, params string[] nodes) => new(
-        1, nodes.Select(node => new EpochMember(node, _incarnations[node])).ToValueList(), nodes.ToValueList(),
-        coordinator, [], _time.GetUtcNow().ToUnixTimeSeconds());
-
-    private void Say(string text)
-    {
-        lock (_log)
-        {
-            _log.Add(text);
-        }
-    }
-
-    private List<string> Log()
-    {
-        lock (_log)
-        {
-            return [.. _log];
-        }
-    }
-
-    private Task<bool> Mark(string node, string text)
-    {
-        Commit(new CibChange.SetAttribute(node, AlertMark.Attribute, text, false, ""));
-        return Task.FromResult(true);
-    }
-
-    // The cluster knows that all but one receiver have everything, and that one what came first.
-    private bool IsMarked(long last, string node = "n1") => AlertMark.Of(_cib.Status.Find(node)!) is { } mark
-        && mark.All == last * 1000 && mark.Late.Count == 1 && mark.Late.Values.Single() == 1001;
-
-    private long Commit(params CibChange[] changes)
-    {
-        lock (_desks)
-        {
-            var now = _time.GetUtcNow();
-            var dated = changes.Select(change => change is CibChange.RecordResult result
-                ? result with { At = now.ToUnixTimeSeconds() } : change).ToList();
-            var before = _cib.Status;
-            _cib = dated.Aggregate(_cib, (cib, change) => CibChanges.Apply(cib, change).Cib);
-            var coordinator = _cib.Status.Nodes.FirstOrDefault(node => node.Id == _cib.Status.CoordinatorId)?.Name ?? "";
-            var committed = dated.Select(change => new CommittedChange(1, ++_index, "", "n1", change, "")).ToValueList();
-            _past.AddRange(committed);
-            _steps.Add(new ReplicaView("n1", _cib, new EpochState.Active(1, [], coordinator), _index, []), committed, now);
-            foreach (var (node, ears) in _ears)
-            {
-                ears.Hear(
-                    before, new ReplicaView(node, _cib, new EpochState.Active(1, [], coordinator), 1, []), committed,
-                    now, TimeSpan.Zero);
-            }
-
-            return _index;
-        }
-    }
-
-    private void Add(string node)
-    {
-        _desks.Add(node, new AlertDesk(
-            _incarnations[node], new Cable(node, _receivers), _time, Say, text => Mark(node, text)));
-        _ears.Add(node, new AlertPast(_desks[node], (query, _) => Task.FromResult(new HistoryAnswer(Steps(query), ""))));
-    }
-
-    private IReadOnlyList<HistoryItem> Steps(HistoryQuery query)
-    {
-        lock (_desks)
-        {
-            return
-            [
-                .. _steps.After(-1).Where(step => step.Number > query.Above && step.Number < query.Below)
-                    .Where(query.IsWanted).TakeLast(query.Max),
-            ];
-        }
-    }
-
-    // Its program is another one, and has the end of the log.
-    private void PowerOn(string node, int kept = int.MaxValue)
-    {
-        lock (_desks)
-        {
-            _receivers.PlugIn(node);
-            _incarnations[node] += "x";
-            Add(node);
-            var before = _past.SkipLast(kept)
-                .Aggregate(_first, (cib, committed) => CibChanges.Apply(cib, committed.Change).Cib);
-            _ears[node].Remember(
-                new ReplicaEvent.Remembered(
-                    before.Status,
-                    new ReplicaView(node, _cib, new EpochState.Inactive("it boots", false, TimeSpan.Zero), _index, []),
-                    _past.TakeLast(kept).ToValueList()),
-                _time.GetUtcNow());
-        }
-    }
-
-    private void PowerOff(string node)
-    {
-        _receivers.Unplug(node);
-        _ears.Remove(node, out var ears);
-        ears!.Dispose();
-        _desks.Remove(node, out var desk);
-        desk!.Dispose();
-    }
-
-    // Time goes on in small steps, until a state is there; then the rest of the time.
-    private void Pass(TimeSpan length, Func<bool> condition)
-    {
-        var step = TimeSpan.FromMilliseconds(Math.Max(500, length.TotalMilliseconds / 100));
-        for (var passed = TimeSpan.Zero; passed < length; passed += step)
-        {
-            _time.Advance(step);
-            Thread.Yield();
-        }
-
-        Assert.True(SpinWait.SpinUntil(
-            () =>
-            {
-                if (condition())
-                {
-                    return true;
-                }
-
-                _time.Advance(TimeSpan.FromMilliseconds(100));
-                Thread.Yield();
-                return false;
-            },
-            s_patience));
-    }
-
-    private sealed class Cable(string node, Receivers receivers) : IAlertReceiver
-    {
-        public Task<AlertAnswer> Tell(AlertNotice notice, CancellationToken cancel) =>
-            Task.FromResult(receivers.Tell(node, notice));
-    }
-
-    private sealed class Receivers
-    {
-        private readonly Lock _gate = new();
-        private readonly Dictionary<string, List<string>> _got = [];
-        private readonly HashSet<string> _unplugged = [];
-
-        public System.Collections.Concurrent.ConcurrentBag<string> Dead { get; } = [];
-
-        public void Unplug(string node)
-        {
-            lock (_gate)
-            {
-                _unplugged.Add(node);
-            }
-        }
-
-        public void PlugIn(string node)
-        {
-            lock (_gate)
-            {
-                _unplugged.Remove(node);
-            }
-        }
-
-        public AlertAnswer Tell(string node, AlertNotice notice)
-        {
-            lock (_gate)
-            {
-                if (_unplugged.Contains(node) || Dead.Contains(notice.Recipient)
-                    || notice.Alert.Parameters.GetValueOrDefault("server") == "wrong")
-                {
-                    return new AlertAnswer("dead", IsFinal: false);
-                }
-
-                if (!_got.TryGetValue(notice.Recipient, out var list))
-                {
-                    _got.Add(notice.Recipient, list = []);
-                }
-
-                list.Add(AlertText.Of(notice.Happened));
-                return AlertAnswer.Told;
-            }
-        }
-
-        public int Count(string recipient) => Of(recipient).Count;
-
-        public IReadOnlyList<string> Of(string recipient)
-        {
-            lock (_gate)
-            {
-                return [.. _got.GetValueOrDefault(recipient) ?? []];
-            }
-        }
     }
 }

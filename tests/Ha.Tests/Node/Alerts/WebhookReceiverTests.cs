@@ -19,14 +19,13 @@ public sealed class WebhookReceiverTests
         var taken = Take(web, end.Token);
         using var receiver = new WebhookReceiver();
         var alert = new Alert { Id = "chat", Path = Alert.Webhook };
-        var happened = AlertChecks.Of(
-            new CibChange.StartEpoch(1, [new EpochMember("n1", "i1")], ["n1"], "n1", [], 1), [], Cib.Empty).First();
+        var happened = new AlertEvent("node", "n1", ValueMap<string>.Of([new("desc", "member")]));
         for (var number = 1; number <= Events; number++)
         {
             var answer = await receiver.Tell(
                 AlertNotice.Of(
-                    alert, $"http://{web.LocalEndpoint}/", number, happened, DateTimeOffset.UnixEpoch, Cib.Empty,
-                    number),
+                    alert, $"http://{web.LocalEndpoint}/", new AlertEntry(number, happened, DateTimeOffset.UnixEpoch, 0),
+                    Cib.Empty),
                 end.Token);
             Assert.Equal("", answer.Trouble);
         }
