@@ -40,6 +40,9 @@ internal static class CommandTree
         Hidden = true,
     };
 
+    // One for a node's whole life: an option keeps every tree that it was ever put into, some 120 KB each.
+    private static readonly Lazy<RootCommand> s_answering = new(Build);
+
     /// <summary>Runs a command line and gives the exit code.</summary>
     public static Task<int> Run(string[] args) => Run(args, Console.Out, Console.Error);
 
@@ -74,7 +77,12 @@ internal static class CommandTree
     /// <summary>Runs a command line that somebody else typed, in the node's own process.</summary>
     public static async Task<int> Answer(string[] args, AnsweredCall call)
     {
-        var parsed = Parse(Build(), args);
+        ParseResult parsed;
+        lock (s_answering)
+        {
+            parsed = Parse(s_answering.Value, args);
+        }
+
         call.ProcessTerminationTimeout = null;
         return parsed.Errors.Count > 0
             ? Refuse(parsed, args, call.Output, call.Error)
