@@ -24,7 +24,7 @@ internal sealed class AlertShift
     public static readonly TimeSpan LongestFarewell = TimeSpan.FromSeconds(2);
 
     // What belongs together is marked together. What was told since the last mark is told again when the host dies.
-    private static readonly TimeSpan s_markDelay = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_markDelay = TimeSpan.FromMilliseconds(10);
 
     private readonly AlertHands _hands;
     private readonly string? _predecessor;
