@@ -26,8 +26,17 @@ public sealed class ClockScheduler(Config config, ILoggingAdapter log) : Schedul
 
     /// <inheritdoc/>
     protected override void InternalScheduleTellOnce(
-        TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable) =>
+        TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable)
+    {
+        // A timer would wait for the next tick of the coarse clock.
+        if (delay <= TimeSpan.Zero && !_isOver && cancelable is not { IsCancellationRequested: true })
+        {
+            receiver.Tell(message, sender);
+            return;
+        }
+
         Start(delay, null, () => receiver.Tell(message, sender), cancelable);
+    }
 
     /// <inheritdoc/>
     protected override void InternalScheduleTellRepeatedly(

@@ -24,8 +24,10 @@ public static class TimedLook
     /// throws in time comes back.</param>
     /// <param name="answer">What it found.</param>
     /// <param name="limit">How long to wait; <see cref="Limit"/> for none.</param>
+    /// <param name="threads">Gives a thread at once; null for a new one, which has the caller's rights.</param>
     /// <returns>False when no answer came in time.</returns>
-    public static bool Try<T>(string place, Func<T> look, out T answer, TimeSpan? limit = null)
+    public static bool Try<T>(
+        string place, Func<T> look, out T answer, TimeSpan? limit = null, TaskScheduler? threads = null)
     {
         answer = default!;
         if (s_silent.ContainsKey(place) || s_silent.Count >= MaxSilent)
@@ -34,7 +36,7 @@ public static class TimedLook
         }
 
         var looking = Task.Factory.StartNew(
-            look, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            look, CancellationToken.None, TaskCreationOptions.LongRunning, threads ?? TaskScheduler.Default);
         if (Task.WaitAny([looking], limit ?? Limit) < 0)
         {
             s_silent[place] = looking;

@@ -27,7 +27,8 @@ internal static partial class AgentPaths
             path = System.IO.Path.Combine(path, name);
         }
 
-        return TimedLook.Try(path, () => Look(path), out var seen) ? seen : ("", $"{path} {TimedLook.NoAnswer}", 1);
+        return TimedLook.Try(path, () => Look(path), out var seen, threads: KeptThreads.OfAgents)
+            ? seen : ("", $"{path} {TimedLook.NoAnswer}", 1);
     }
 
     private static (string Path, string Error, int ExitCode) Look(string path)

@@ -49,7 +49,8 @@ internal static unsafe class ChildProcess
         Task.Factory.StartNew(
             () => RunHere(
                 path, arguments, environment, input, timeout, cancel, keptBytes, journal, resource, speech, group),
-            CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            CancellationToken.None, TaskCreationOptions.LongRunning | TaskCreationOptions.HideScheduler,
+            journal is null ? TaskScheduler.Default : KeptThreads.OfAgents);
 
     private static ChildEnd RunHere(
         string path, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> environment, string input,
@@ -84,8 +85,8 @@ internal static unsafe class ChildProcess
             }
 
             journal?.Begin(pid, resource, timeout);
-            group?.Enter(pid);
             ExpectNoMercy(pid);
+            group?.Enter(pid);
             Feed(standardInput, gate is null ? input : Gate.Word + input);
             var end = Watch(pid, output, errors, start, timeout, cancel, group);
             if (end.Unending.Length == 0)
@@ -111,18 +112,11 @@ internal static unsafe class ChildProcess
     // itself has started by now is looked for once; all that comes later has its score.
     private static void ExpectNoMercy(int pid)
     {
-        try
+        _ = KernelFile.TryWrite($"/proc/{pid}/oom_score_adj", OrdinaryScore);
+        foreach (var child in KernelFile.Read($"/proc/{pid}/task/{pid}/children")
+            .Split(' ', StringSplitOptions.RemoveEmptyEntries))
         {
-            File.WriteAllText($"/proc/{pid}/oom_score_adj", OrdinaryScore);
-            foreach (var child in File.ReadAllText($"/proc/{pid}/task/{pid}/children")
-                .Split(' ', StringSplitOptions.RemoveEmptyEntries))
-            {
-                File.WriteAllText($"/proc/{child}/oom_score_adj", OrdinaryScore);
-            }
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // It has ended, or is not ours any more.
+            _ = KernelFile.TryWrite($"/proc/{child}/oom_score_adj", OrdinaryScore);
         }
     }
 

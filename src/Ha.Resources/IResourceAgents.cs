@@ -33,7 +33,7 @@ public sealed record AgentRequest
     public required string Node { get; init; }
 
     /// <summary>Place of the committed intent among all changes: grows with each, and is never given twice. 0 for a
-    /// call that no intent stands behind.</summary>
+    /// call that is repeated, or that no intent stands behind.</summary>
     public long IntendedAt { get; init; }
 
     /// <summary>The exit code that means that all is as the cluster believes.</summary>

@@ -134,5 +134,5 @@ internal static unsafe partial class NativeProcess
     public static partial long SystemCall(long number, long first, long second);
 
     [LibraryImport("libc", EntryPoint = "open", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
-    public static partial int Open(string path, int flags);
+    public static partial int Open(string path, int flags, int mode = 0);
 }

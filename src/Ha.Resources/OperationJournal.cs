@@ -27,10 +27,14 @@ public sealed class OperationJournal(string folder, ResourceGroups? groups = nul
         try
         {
             _ = Leftovers();
-            Directory.CreateDirectory(folder);
-            File.WriteAllText(
-                Path.Combine(folder, $"{pid}"),
-                string.Create(CultureInfo.InvariantCulture, $"{StartOf(pid)} {Now + (long)timeout.TotalMilliseconds} {resource}"));
+            var path = Path.Combine(folder, $"{pid}");
+            var text = string.Create(
+                CultureInfo.InvariantCulture, $"{StartOf(pid)} {Now + (long)timeout.TotalMilliseconds} {resource}");
+            if (!KernelFile.TryMake(path, text))
+            {
+                Directory.CreateDirectory(folder);
+                _ = KernelFile.TryMake(path, text);
+            }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -168,19 +172,7 @@ public sealed class OperationJournal(string folder, ResourceGroups? groups = nul
     // When a process started, in ticks since boot (field 22 of /proc/PID/stat): its number may be another's by now. 0
     // for
     // one that is gone, or is waited for by its parent alone.
-    internal static long StartOf(int pid)
-    {
-        try
-        {
-            var text = File.ReadAllText($"/proc/{pid}/stat");
-            var fields = text[(text.LastIndexOf(')') + 2)..].Split(' ');
-            return fields[0] is "Z" or "X" ? 0 : long.Parse(fields[19], CultureInfo.InvariantCulture);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return 0;
-        }
-    }
+    internal static long StartOf(int pid) => GroupProcess.Find(pid)?.StartedAt ?? 0;
 
     private sealed record Leftover(int Pid, long Start, long UntilAt, string Resource);
 }

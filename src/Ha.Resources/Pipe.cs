@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text;
 
@@ -10,7 +11,6 @@ internal sealed unsafe class Pipe
 
     private readonly MemoryStream _first = new();
     private readonly Queue<byte> _last = new();
-    private readonly byte[] _buffer = new byte[ReadBytes];
     private readonly int _half;
     private readonly LineSplitter? _lines;
     private int _readEnd;
@@ -42,8 +42,10 @@ internal sealed unsafe class Pipe
     public bool IsCut { get; private set; }
 
     /// <summary>Reads what is there, without waiting for more.</summary>
+    [SkipLocalsInit]
     public void Drain(bool isReady)
     {
+        var buffer = stackalloc byte[ReadBytes];
         while (isReady && _readEnd >= 0)
         {
             var entry = new NativeProcess.PollEntry { Descriptor = _readEnd, Events = NativeProcess.PollIn };
@@ -52,20 +54,15 @@ internal sealed unsafe class Pipe
                 return;
             }
 
-            nint count;
-            fixed (byte* start = _buffer)
-            {
-                count = NativeProcess.Read(_readEnd, start, ReadBytes);
-            }
-
+            var count = NativeProcess.Read(_readEnd, buffer, ReadBytes);
             if (count <= 0)
             {
                 CloseRead();
                 return;
             }
 
-            Keep(_buffer.AsSpan(0, (int)count));
-            _lines?.Take(_buffer.AsSpan(0, (int)count));
+            Keep(new ReadOnlySpan<byte>(buffer, (int)count));
+            _lines?.Take(new ReadOnlySpan<byte>(buffer, (int)count));
         }
     }
 

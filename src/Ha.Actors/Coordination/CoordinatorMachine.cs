@@ -65,6 +65,14 @@ public static class CoordinatorMachine
     public static bool IsPlannedAhead(CibChange change) => change is CibChange.RecordResult or CibChange.RecordFencing
         or CibChange.RequestMove or CibChange.SetAttribute { Name: "standby" };
 
+    /// <summary>An operation is likely to begin on some node within moments of this change.</summary>
+    public static bool LeadsToOperations(CibChange change) => change switch
+    {
+        CibChange.RecordIntent intent => intent.Operations.Any(operation => operation.Entry.Operation != "monitor"),
+        CibChange.RecordResult result => result.Failure is not null || result.Entry.Operation != "monitor",
+        _ => change is CibChange.RequestFencing || IsPlannedAhead(change),
+    };
+
     /// <summary>Changes that may be asked for behind an entry that is not committed yet: operations alone. Fencing, and
     /// the end of a move, wait until it is.</summary>
     public static bool MayStandBehind(ValueList<CibChange> changes) =>

@@ -322,7 +322,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             Parameters = intent.Parameters,
             Meta = intent.Meta,
             Node = _self,
-            IntendedAt = ResultMachine.IntendedAt(_view?.Cib, _self, intent.ResourceId, intent.Id),
+            IntendedAt = intent.Entry.Interval > TimeSpan.Zero
+                ? 0 : ResultMachine.IntendedAt(_view?.Cib, _self, intent.ResourceId, intent.Id),
             Expected = ResultMachine.Expected(intent.Entry),
         };
         Context.Run(

@@ -57,17 +57,20 @@ internal sealed class ApiActs(INodeGateway node, ApiChanges changes, Func<long> 
             return;
         }
 
-        var preview = PreviewView.Of(cib, change, time);
-        var disturbed = wanted.Allowed is { } allowed ? preview.Disturbed(allowed) : [];
+        // Nobody reads a plan of what may disturb anything.
+        var preview = wanted.IsDryRun || wanted is { IsSure: false, Allowed: not null }
+            ? PreviewView.Of(cib, change, time) : null;
+        var refusal = preview?.Refusal ?? CibChanges.Apply(cib, change).Refusal;
+        var disturbed = wanted.Allowed is { } allowed ? preview?.Disturbed(allowed) ?? [] : [];
         var doubt = ReachView.CannotBe(cib, change, time);
-        if (preview.Refusal.Length > 0 && (node.View.IsActive || change is not CibChange.ConfirmOff))
+        if (refusal.Length > 0 && (node.View.IsActive || change is not CibChange.ConfirmOff))
         {
-            await Refuse(context, ExitCode.Refused, preview.Refusal).ConfigureAwait(false);
+            await Refuse(context, ExitCode.Refused, refusal).ConfigureAwait(false);
         }
         else if (wanted.IsDryRun)
         {
             await ApiServer.Write(
-                context, preview.Reply with { Disturbed = disturbed, Doubt = doubt }, ReplyJson.Default.PlanReply)
+                context, preview!.Reply with { Disturbed = disturbed, Doubt = doubt }, ReplyJson.Default.PlanReply)
                 .ConfigureAwait(false);
         }
         else if (!wanted.IsSure && disturbed.Count > 0)

@@ -91,20 +91,7 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
 
     private static async Task<(RehearsalReply? Report, string Trouble)> Rehearse(string file, int runs)
     {
-        var start = new ProcessStartInfo(
-            "/usr/bin/nice",
-            [
-                "-n", "19", Path.Combine(AppContext.BaseDirectory, "ha"), "rehearse", file, "--json", "--runs",
-                runs.ToString(CultureInfo.InvariantCulture),
-            ])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            WorkingDirectory = "/",
-        };
-        // The other cores are the node's.
-        start.Environment["DOTNET_PROCESSOR_COUNT"] = "1";
+        var start = SideProcess.Of(["rehearse", file, "--json", "--runs", runs.ToString(CultureInfo.InvariantCulture)]);
         start.Environment[RehearseCommand.EndsWithInput] = "1";
         using var process = Process.Start(start)!;
         HistoryProcess.LikeOthers(process.Id);

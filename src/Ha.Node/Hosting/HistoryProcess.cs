@@ -23,23 +23,14 @@ internal static class HistoryProcess
     {
         string[] words =
         [
-            "-n", "19", Path.Combine(AppContext.BaseDirectory, "ha"), Verb,
+            Verb,
             .. order.Server is { } server ? (string[])[ServerWord, server.Address.OriginalString, server.Owner] : [],
             order.Path, order.Spool,
             .. order.Limits.Select(limit => string.Create(CultureInfo.InvariantCulture, $"{limit.Key}={limit.Value}")),
         ];
-        var start = new ProcessStartInfo("/usr/bin/nice", words)
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            WorkingDirectory = "/",
-        };
-        // The other cores are the node's.
-        start.Environment["DOTNET_PROCESSOR_COUNT"] = "1";
         try
         {
-            using var process = Process.Start(start)!;
+            using var process = Process.Start(SideProcess.Of(words))!;
             LikeOthers(process.Id);
             // Everybody on the host sees a program's words.
             process.StandardInput.Write(order.Password);

@@ -5,6 +5,7 @@ using Akka.Actor;
 using Akka.Event;
 using Ha.Actors;
 using Ha.Actors.Cluster;
+using Ha.Actors.Coordination;
 using Ha.Actors.Execution;
 using Ha.Actors.Link;
 using Ha.History;
@@ -387,6 +388,11 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         if (happened is not ReplicaEvent.Moved moved)
         {
             return;
+        }
+
+        if (moved.Changes.Any(committed => CoordinatorMachine.LeadsToOperations(committed.Change)))
+        {
+            _groups.Expect();
         }
 
         var before = View.Cib;

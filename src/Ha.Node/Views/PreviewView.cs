@@ -24,7 +24,7 @@ internal static class PreviewView
     public static Preview Of(Cib cib, CibChange change, long now)
     {
         var applied = CibChanges.Apply(cib, change);
-        var before = PolicyEngine.Plan(cib, now);
+        var before = PolicyEngine.Plan(cib, now, withReasons: false);
         var plan = PolicyEngine.Plan(applied.Cib, now);
         var members = WholeOf(cib.Configuration);
         var actions = new List<string>();

@@ -35,7 +35,7 @@ internal static class ControlGroup
     {
         try
         {
-            return Directory.CreateDirectory(folder).Exists;
+            return Directory.Exists(folder) || Directory.CreateDirectory(folder).Exists;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -69,7 +69,7 @@ internal static class ControlGroup
     /// <returns>False where the group is gone, or the process.</returns>
     public static bool TryEnter(string folder, int process)
     {
-        if (!TryWrite(Path.Combine(folder, "cgroup.procs"), process.ToString(CultureInfo.InvariantCulture)))
+        if (!KernelFile.TryWrite(Path.Combine(folder, "cgroup.procs"), process.ToString(CultureInfo.InvariantCulture)))
         {
             return false;
         }
@@ -102,7 +102,7 @@ internal static class ControlGroup
     /// <summary>Ends everything in it at once, also what starts others meanwhile.</summary>
     public static void Kill(string folder)
     {
-        if (TryWrite(Path.Combine(folder, "cgroup.kill"), "1"))
+        if (KernelFile.TryWrite(Path.Combine(folder, "cgroup.kill"), "1"))
         {
             return;
         }
@@ -131,7 +131,8 @@ internal static class ControlGroup
                 return killed;
             }
 
-            Rest();
+            // The kernel does not tell when a process that is not our child is gone for good.
+            Rest(1);
         }
     }
 
@@ -139,24 +140,15 @@ internal static class ControlGroup
     /// <returns>False where there is no controller that could hold it.</returns>
     public static bool TryLimit(string folder, string file, long? limit) =>
         limit is not { } number
-        || TryWrite(Path.Combine(folder, file), number.ToString(CultureInfo.InvariantCulture));
+        || KernelFile.TryWrite(Path.Combine(folder, file), number.ToString(CultureInfo.InvariantCulture));
 
     /// <summary>The groups in it.</summary>
     public static IEnumerable<string> Inner(string folder) =>
         Directory.Exists(folder) ? Directory.EnumerateDirectories(folder) : [];
 
     /// <summary>The lines of a file of the kernel; none where it is gone.</summary>
-    public static IReadOnlyList<string> Lines(string path)
-    {
-        try
-        {
-            return File.Exists(path) ? File.ReadAllLines(path) : [];
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return [];
-        }
-    }
+    public static IReadOnlyList<string> Lines(string path) =>
+        KernelFile.Read(path).Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
     // SigPnd and ShdPnd are the signals that were sent and have not come yet.
     private static bool IsKillPending(string line) =>
@@ -164,8 +156,8 @@ internal static class ControlGroup
         && ulong.TryParse(bits, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var signals)
         && (signals >> KillBit & 1) == 1;
 
-    // The kernel does not tell when a process that is not our child is gone for good.
-    private static unsafe void Rest() => _ = NativeProcess.Poll(null, 0, 1);
+    /// <summary>Has this thread wait.</summary>
+    public static unsafe void Rest(int lengthMs) => _ = NativeProcess.Poll(null, 0, lengthMs);
 
     private static void Collect(string folder, List<GroupProcess> all)
     {
@@ -180,21 +172,6 @@ internal static class ControlGroup
         foreach (var inner in Inner(folder))
         {
             Collect(inner, all);
-        }
-    }
-
-    private static bool TryWrite(string path, string text)
-    {
-        try
-        {
-            // Never made: a file that is not there belongs to a group that is gone, or to a newer kernel.
-            using var file = new FileStream(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, 0);
-            file.Write(System.Text.Encoding.ASCII.GetBytes(text));
-            return true;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return false;
         }
     }
 

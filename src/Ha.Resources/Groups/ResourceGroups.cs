@@ -21,6 +21,7 @@ public sealed class ResourceGroups : IDisposable
     private static readonly TimeSpan s_keptEmpty = TimeSpan.FromSeconds(10);
 
     private readonly ServiceWatch _watch;
+    private readonly GroupWarmth _warmth;
     private readonly Lock _changing = new();
     private readonly HashSet<string> _stopped = new(StringComparer.Ordinal);
     private readonly ITimer _sweeper;
@@ -36,6 +37,7 @@ public sealed class ResourceGroups : IDisposable
     public ResourceGroups(string node, string runFolder, Action<string> happened, TimeProvider time)
     {
         _watch = new ServiceWatch(happened, time);
+        _warmth = new GroupWarmth(time);
         _sweeper = time.CreateTimer(_ => Sweep(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _scopes = new SystemdScopes(runFolder);
         var own = ControlGroup.Of("self");
@@ -53,6 +55,9 @@ public sealed class ResourceGroups : IDisposable
 
     /// <summary>Takes what a person should know; nobody by default.</summary>
     public Action<string> Warn { get; init; } = _ => { };
+
+    /// <summary>Something is under way in the cluster, and its next step may be here. Returns at once.</summary>
+    public void Expect() => _warmth.Keep();
 
     /// <summary>The group that an operation is about to begin in.</summary>
     internal OperationGroup Open(AgentRequest request)
