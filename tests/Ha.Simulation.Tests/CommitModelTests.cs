@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace Ha.Simulation.Tests;
 
-/// <summary>The model of the commit protocol (docs/model/commit.pml), checked by spin: every state that it can reach,
+/// <summary>The model of the commit protocol (commit.pml), checked by spin: every state that it can reach,
 /// not
 /// a sample. The right one has no error; each wrong one has.</summary>
 [Collection("one world at a time")]
@@ -61,7 +61,7 @@ public sealed partial class CommitModelTests(ITestOutputHelper output) : IDispos
 
     private (long Errors, long States) Check(string variant)
     {
-        File.Copy(Path.Combine(Root(), "docs", "model", "commit.pml"), Path.Combine(_folder, "commit.pml"));
+        File.Copy(Path.Combine(Root(), "tests", "Ha.Simulation.Tests", "commit.pml"), Path.Combine(_folder, "commit.pml"));
         Run("spin", $"-a {variant} commit.pml");
         Run("gcc", "-O2 -DSAFETY -DVECTORSZ=2048 -DCOLLAPSE -o pan pan.c");
         var said = Run(Path.Combine(_folder, "pan"), "-E -m100000 -w24");

@@ -13,6 +13,7 @@ public sealed partial class TidyTests
     // A text in quotes is not torn apart: people search the source for the sentence that they saw.
     private const int MaxColumnsWithText = 220;
     private const int MaxMethodLines = 70;
+    private const int MaxManualLines = 1500;
 
     private static readonly Dictionary<string, string[]> s_mayKnow = new(StringComparer.Ordinal)
     {
@@ -69,6 +70,16 @@ public sealed partial class TidyTests
         }
 
         AssertNone(broken);
+    }
+
+    [Fact]
+    public void The_manual_is_short_and_has_pages_alone()
+    {
+        var files = SourceTree.Files("docs", "*").ToList();
+        AssertNone([.. files.Where(path => Path.GetExtension(path) != ".md")
+            .Select(path => $"{SourceTree.Relative(path)} is not a page; what tests read lies in tests/")]);
+        var lines = files.Sum(path => File.ReadLines(path).Count());
+        Assert.True(lines is > 0 and <= MaxManualLines, $"docs/ has {lines} lines; cut it to {MaxManualLines}");
     }
 
     [Fact]
