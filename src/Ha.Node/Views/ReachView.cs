@@ -29,7 +29,7 @@ internal static class ReachView
             .Select(resource => plan.Resources.FirstOrDefault(found => found.Id == resource.Id))
             .OfType<ResourcePlan>()
             .FirstOrDefault();
-        if (member is null || member.AssignedTo is { } place && (node is null || place == node))
+        if (member is null || (node is null ? member.AssignedTo is not null : Arrives(after, id, member, node)))
         {
             return null;
         }
@@ -44,4 +44,10 @@ internal static class ReachView
             ? $"{id} would not start{because}; ha why {member.Id}"
             : $"{id} would not go to {node}{because}; ha why {member.Id} --on {node}";
     }
+
+    // Of a promotable clone it is the promoted role that moves.
+    private static bool Arrives(Cib cib, string id, ResourcePlan member, string node) =>
+        cib.Configuration.Resources.Any(resource => resource.Id == id && resource is Clone { IsPromotable: true })
+            ? member.Instances.Any(instance => instance.AssignedTo == node && instance.NextRole == "Promoted")
+            : member.Targets.Contains(node);
 }

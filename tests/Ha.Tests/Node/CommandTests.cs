@@ -246,6 +246,19 @@ public sealed class CommandTests : IAsyncLifetime
         Assert.Empty(_node.Proposed);
     }
 
+    [Theory]
+    [InlineData("n2", "-INFINITY", ExitCode.CannotBeReached)]
+    [InlineData("n1", "-INFINITY", ExitCode.CannotBeReached)]
+    [InlineData("n1", "10", ExitCode.Ok)]
+    [InlineData("n2", "10", ExitCode.Ok)]
+    public async Task A_clone_moves_to_any_node_where_it_can_be_promoted(string node, string score, int expected)
+    {
+        var text = TestNode.Configuration + "\nclones.both { of = a, meta.promotable = true }\n"
+            + $"constraints.location.there {{ rsc = both, role = Promoted, node = {node}, score = {score} }}";
+        Assert.Equal(0, await Code("apply", File("clone.conf", text)));
+        Assert.Equal(expected, await Code("move", "both", "--to", node, "--no-wait"));
+    }
+
     [Fact]
     public async Task A_change_that_disturbs_what_is_not_named_is_refused_with_its_place()
     {
