@@ -11,9 +11,9 @@ public static class ConfigurationTree
     /// <summary>The whole configuration.</summary>
     public static HoconObject Of(Configuration configuration)
     {
-        var primitives = configuration.Resources.SelectMany(PrimitivesOf).Where(one => !one.IsFencingDevice);
-        var devices = configuration.Resources.SelectMany(PrimitivesOf).Where(one => one.IsFencingDevice);
-        var collectives = configuration.Resources.SelectMany(CollectivesOf).ToList();
+        var all = configuration.Resources.SelectMany(ResourceTree.Of).ToList();
+        var primitives = all.OfType<Primitive>().Where(one => !one.IsFencingDevice);
+        var devices = all.OfType<Primitive>().Where(one => one.IsFencingDevice);
         return new TreeFields()
             .Object("cluster", new TreeFields()
                 .Text("name", configuration.ClusterName.Length == 0 ? null : configuration.ClusterName)
@@ -30,10 +30,10 @@ public static class ConfigurationTree
             .Object("fencing-levels", LevelsOf(configuration.FencingLevels))
             .Objects("resources", primitives, one => one.Id, one =>
                 PrimitiveOf(one.Id, one, one.Agent, one.TemplateId, one.Operations))
-            .Objects("groups", collectives.OfType<Group>(), group => group.Id, group => new TreeFields()
+            .Objects("groups", all.OfType<Group>(), group => group.Id, group => new TreeFields()
                 .Names("members", group.Members.Select(member => member.Id))
                 .Sets("meta", $"{group.Id}-meta", group.Meta))
-            .Objects("clones", collectives.OfType<Clone>(), clone => clone.Id, clone => new TreeFields()
+            .Objects("clones", all.OfType<Clone>(), clone => clone.Id, clone => new TreeFields()
                 .Text("of", clone.Child.Id)
                 .Sets("meta", $"{clone.Id}-meta", clone.Meta))
             .Object("constraints", ConstraintSection.Known.Write(configuration.Constraints))
@@ -120,22 +120,6 @@ public static class ConfigurationTree
 
         return fields;
     }
-
-    private static IEnumerable<Primitive> PrimitivesOf(Resource resource) => resource switch
-    {
-        Primitive primitive => [primitive],
-        Group group => group.Members,
-        Clone clone => PrimitivesOf(clone.Child),
-        Bundle { Child: { } child } => [child],
-        _ => [],
-    };
-
-    private static IEnumerable<Resource> CollectivesOf(Resource resource) => resource switch
-    {
-        Group => [resource],
-        Clone clone => CollectivesOf(clone.Child).Append(clone),
-        _ => [],
-    };
 }
 
 /// <summary>Fields of an object while it is put together; what is empty is left out.</summary>

@@ -5,6 +5,13 @@ namespace Ha.InformationBase.Reader;
 /// <summary>Resources, groups, clones and fencing devices of a cluster file.</summary>
 internal static class ResourceReader
 {
+    /// <summary>What an operation may be, in a cluster file and in an import.</summary>
+    public static readonly string[] Actions =
+    [
+        "start", "stop", "monitor", "promote", "demote", "notify", "migrate_to", "migrate_from", "reload",
+        "reload-agent", "validate-all", "meta-data", "status",
+    ];
+
     public static ValueList<Resource> Read(FileScope scope, ReadContext context)
     {
         var primitives = new Dictionary<string, Primitive>(StringComparer.Ordinal);
@@ -92,19 +99,13 @@ internal static class ResourceReader
 
     private static void CheckAction(FileScope operation, string name, Position at)
     {
-        string[] known =
-        [
-            "start", "stop", "monitor", "promote", "demote", "notify", "migrate_to", "migrate_from", "reload",
-                "reload-agent",
-            "validate-all", "meta-data", "status",
-        ];
-        if (!known.Contains(name, StringComparer.Ordinal))
+        if (!Actions.Contains(name, StringComparer.Ordinal))
         {
             operation.Diagnostics.Error(
                 "HA2025", at, $"'{name}' is no action of an agent",
-                Suggestion.Nearest(name, known) is { } meant
+                Suggestion.Nearest(name, Actions) is { } meant
                     ? $"did you mean {meant}?"
-                    : $"write name = monitor in {operation.Path}, or one of: {string.Join(", ", known)}");
+                    : $"write name = monitor in {operation.Path}, or one of: {string.Join(", ", Actions)}");
         }
     }
 

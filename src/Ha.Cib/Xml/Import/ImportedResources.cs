@@ -12,12 +12,6 @@ internal static class ImportedResources
 {
     private static readonly string[] s_classes = ["ocf", "systemd", "service", "lsb", "ha", "stonith"];
 
-    private static readonly string[] s_actions =
-    [
-        "start", "stop", "monitor", "promote", "demote", "notify", "migrate_to", "migrate_from", "reload",
-        "reload-agent", "validate-all", "meta-data", "status",
-    ];
-
     public static ResourcesAndTemplates Of(Configuration imported, ValueList<Node> nodes, ImportNotes notes)
     {
         var templates = imported.Templates.ToDictionary(template => template.Id, StringComparer.Ordinal);
@@ -249,7 +243,7 @@ internal static class ImportedResources
         foreach (var operation in operations)
         {
             var isAgain = kept.Exists(one => one.Name == operation.Name && one.Interval == operation.Interval);
-            if (isAgain || !s_actions.Contains(operation.Name))
+            if (isAgain || !ResourceReader.Actions.Contains(operation.Name))
             {
                 notes.Add("HA4118", operation.Origin, isAgain
                     ? $"'{owner}': a second {operation.Name} with the interval {HoconUnits.Show(operation.Interval)} "
