@@ -39,6 +39,10 @@ internal sealed class Lab : IDisposable
         "/usr/bin/env",
         [$"HA_DEBIAN_RELEASE={release}", Path.Combine(Root, "deploy/lab/debian"), "--name", name, .. words]);
 
+    /// <summary>The tool that types the commands of the manual.</summary>
+    public static (int Code, string Output) Manual(params string[] words) =>
+        Run(Path.Combine(Root, "deploy/lab/manual"), words);
+
     public static Lab Up(int hosts, int tokenMs = 1000)
     {
         var lab = new Lab(NewPrefix());
@@ -226,7 +230,7 @@ internal sealed class Lab : IDisposable
         }
     }
 
-    private static string NewPrefix() => string.Concat(
+    public static string NewPrefix() => string.Concat(
         "t", (char)('a' + (Interlocked.Increment(ref s_count) % 26)), (char)('a' + (Environment.ProcessId % 26)));
 
     private static (int Code, string Output) Run(string program, string[] arguments)
