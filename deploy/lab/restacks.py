@@ -7,7 +7,8 @@ from labs import PROGRAM, LabError
 from pgstacks import Ours, Servers
 from stacks import Ha
 
-SERVER = "/usr/bin/redis-server"
+PACKAGED = "/usr/bin/redis-server"
+OTHER = os.environ.get("HA_LAB_REDIS", "")
 DATA = "/var/lib/redis"
 CONFIG = "/run/ha-lab/redis.conf"
 PASSWORD = "lab"
@@ -52,7 +53,7 @@ class RedisServers(Servers):
             return False
 
     def postmaster(self, host):
-        return [number for number, _, line in self.lab.processes(host) if re.match(r"(\S*/)?redis-server (?!.*sentinel)", line)]
+        return [number for number, _, line in self.lab.processes(host) if re.match(r"(\S*/)?(redis|valkey)-server (?!.*sentinel)", line)]
 
     def primary(self, standbys):
         """The one host that accepts writes, once so many replicas follow it; None before."""
@@ -85,7 +86,8 @@ fencing-levels {{ re1 = [[first], [power]], re2 = [[first], [power]], re3 = [[fi
         """The cluster's file."""
         self.ha = Ha(self.lab)
         self.servers.make()
-        return self.from_example("re", "10.0.0.4", ('password = "secret://redis"', f"password = {PASSWORD}, config = {CONFIG}"))
+        other = f', program = "{OTHER}", user = redis, datadir = {DATA}' if OTHER else ""
+        return self.from_example("re", "10.0.0.4", ('password = "secret://redis"', f"password = {PASSWORD}, config = {CONFIG}{other}"))
 
     def ready(self, host):
         """Both others count, as the cluster's record says."""
@@ -101,4 +103,7 @@ def missing():
     """What is not installed here, as something to do; empty for nothing."""
     if not os.access(os.path.join(PROGRAM, "ha"), os.X_OK):
         return f"{PROGRAM}/ha does not exist: dotnet publish src/Ha.Node -c Release -o artifacts/ha"
-    return "" if os.path.exists(SERVER) else "Redis is not installed: deploy/need redis-server"
+    if OTHER and not os.access(OTHER, os.X_OK):
+        return f"HA_LAB_REDIS is {OTHER}, which is no program: name a redis-server or valkey-server"
+    # Another server has the package's account and folder.
+    return "" if os.path.exists(PACKAGED) else "Redis is not installed: deploy/need redis-server"
