@@ -68,7 +68,7 @@ internal sealed class MariadbDemotion(MariadbScene scene)
             null => false,
             { IsReadOnly: false } or { IsWaiting: true } => await Demote(limit / 2).ConfigureAwait(false)
                 && scene.Process.IsAlive(),
-            _ => (await scene.Do("stop slave io_thread", CancellationToken.None).ConfigureAwait(false)).Length == 0
+            _ => (await scene.StopReceiving(CancellationToken.None).ConfigureAwait(false)).Length == 0
                 && (await scene.Apply(limit / 4, CancellationToken.None).ConfigureAwait(false)).Length == 0,
         };
         if (isAtRest && scene.IsComplete && scene.Folder.Mark is { } mark

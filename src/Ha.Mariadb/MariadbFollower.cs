@@ -210,7 +210,7 @@ internal sealed class MariadbFollower(MariadbScene scene)
                 .ConfigureAwait(false);
         }
 
-        _trouble = await scene.Do("stop slave io_thread", cancel).ConfigureAwait(false);
+        _trouble = await scene.StopReceiving(cancel).ConfigureAwait(false);
         if (_trouble.Length == 0 && look.Source?.Applying == "Yes")
         {
             _trouble = await scene.Apply(s_applyTimeout, cancel).ConfigureAwait(false);

@@ -72,7 +72,7 @@ internal sealed class MariadbPromotion : ICandidate
         var seen = facts.Record;
 
         // To stop applying would throw away what was received and acknowledged.
-        error = await _scene.Do("stop slave io_thread", cancel).ConfigureAwait(false);
+        error = await _scene.StopReceiving(cancel).ConfigureAwait(false);
         error = error.Length > 0 ? error : await _scene.Apply(limit, cancel).ConfigureAwait(false);
         error = error.Length > 0 || seen is not null ? error : await MakeUser(cancel).ConfigureAwait(false);
         if (error.Length > 0 || await _scene.Look(cancel).ConfigureAwait(false) is not { } look)

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using System.Net;
 using Ha.Resources.Database;
 using Ha.Resources.Groups;
 using MySqlConnector;
@@ -12,6 +13,9 @@ internal sealed class MariadbScene : IDisposable
     private static readonly TimeSpan s_quick = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(2);
     private static readonly string s_boot = BootOf();
+
+    // A thread of the server that waits for nobody has ended by then.
+    private static readonly TimeSpan s_hurryInterval = TimeSpan.FromMilliseconds(15);
 
     private readonly SemaphoreSlim _opening = new(1, 1);
     private MariadbSession? _session;
@@ -186,10 +190,22 @@ internal sealed class MariadbScene : IDisposable
         }
 
         Promise.Give(Era);
+        return (await Do("set global rpl_semi_sync_slave_enabled = 0", cancel).ConfigureAwait(false)).Length == 0
+            && (await StopReceiving(cancel).ConfigureAwait(false)).Length == 0;
+    }
 
-        // One that acknowledges would first look for its primary, to say good-bye, and wait for a host that is gone.
-        return (await Do(
-            "set global rpl_semi_sync_slave_enabled = 0; stop slave io_thread", s_quick, cancel).ConfigureAwait(false)).Length == 0;
+    /// <summary>Ends the thread that receives and acknowledges, and waits for its end. MariaDB's first connects to its
+    /// primary once more, to say good-bye, and would wait a second for a host that is gone: that is cut.</summary>
+    /// <returns>Empty, or why it may still receive.</returns>
+    public async Task<string> StopReceiving(CancellationToken cancel)
+    {
+        var stopping = Do("stop slave io_thread", cancel);
+        while (await IsSlow(stopping).ConfigureAwait(false) && IPAddress.TryParse(Last?.Source?.Host, out var primary))
+        {
+            ServerConnections.Cut(Process.Id, new IPEndPoint(primary, Settings.Port));
+        }
+
+        return await stopping.ConfigureAwait(false);
     }
 
     /// <summary>Waits until all that was received is applied.</summary>
@@ -256,6 +272,9 @@ internal sealed class MariadbScene : IDisposable
     /// <summary>What goes wrong with a server is expected to.</summary>
     public static bool IsExpected(Exception e) => e is MySqlException or IOException or TimeoutException
         or InvalidOperationException or System.Net.Sockets.SocketException or UnauthorizedAccessException;
+
+    private async Task<bool> IsSlow(Task task) =>
+        await Task.WhenAny(task, Task.Delay(s_hurryInterval, Time)).ConfigureAwait(false) != task;
 
     private async Task<T?> With<T>(Func<MariadbSession, Task<T>> act, CancellationToken cancel)
         where T : class

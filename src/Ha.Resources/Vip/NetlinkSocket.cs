@@ -30,9 +30,10 @@ internal sealed unsafe partial class NetlinkSocket : IDisposable
 
     /// <summary>Opens it for requests, or, with groups, for what the kernel tells.</summary>
     /// <param name="groups">0, or a sum of RTMGRP numbers: links 1, IPv4 addresses 0x10, IPv6 addresses 0x100.</param>
-    public NetlinkSocket(uint groups = 0)
+    /// <param name="protocol">A NETLINK number, for another part of the kernel than routing.</param>
+    public NetlinkSocket(uint groups = 0, int protocol = 0)
     {
-        Descriptor = OpenSocket(Family, SocketRaw | CloseOnExec | (groups == 0 ? 0 : NonBlocking), 0);
+        Descriptor = OpenSocket(Family, SocketRaw | CloseOnExec | (groups == 0 ? 0 : NonBlocking), protocol);
         OpenError = Descriptor < 0 ? Marshal.GetLastPInvokeError() : 0;
         if (groups != 0 && Descriptor >= 0)
         {

@@ -1,0 +1,72 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using System.Net;
+using Ha.Resources.Vip;
+
+namespace Ha.Resources.Database;
+
+/// <summary>TCP connections that a server has made to another host. Source: sock_diag(7), linux/inet_diag.h.</summary>
+internal static class ServerConnections
+{
+    private const int SocketDiagnosis = 4;
+    private const ushort List = 20;
+    private const ushort Destroy = 21;
+    private const ushort ForAll = 0x301;
+    private const ushort WithAnswer = 0x5;
+    private const byte Ipv4 = 2;
+    private const byte Ipv6 = 10;
+    private const byte Tcp = 6;
+    private const uint EstablishedOrConnecting = (1 << 1) | (1 << 2);
+
+    // inet_diag_sockid: ports, addresses, interface, and a cookie that no other socket will ever have.
+    private const int IdBytes = 48;
+    private const int IdInRequest = 24;
+    private const int IdInAnswer = 20;
+    private const int InodeInAnswer = 84;
+
+    /// <summary>Ends those of one process to one address and port: who waits on them is told so at once.</summary>
+    /// <returns>How many were ended; none on a kernel without CONFIG_INET_DIAG_DESTROY.</returns>
+    public static int Cut(int process, IPEndPoint peer)
+    {
+        var address = peer.Address.GetAddressBytes();
+        var family = address.Length == 4 ? Ipv4 : Ipv6;
+        var found = new List<(byte[] Id, string Name)>();
+        using var kernel = new NetlinkSocket(protocol: SocketDiagnosis);
+        _ = kernel.AskForAll(Request(List, ForAll, family, []), (answer, _) =>
+        {
+            if (answer.Length >= InodeInAnswer + sizeof(uint) && answer.Slice(IdInAnswer, IdBytes) is var id
+                && BinaryPrimitives.ReadUInt16BigEndian(id[2..]) == peer.Port && id[20..].StartsWith(address))
+            {
+                var inode = BinaryPrimitives.ReadUInt32LittleEndian(answer[InodeInAnswer..]);
+                found.Add((id.ToArray(), string.Create(CultureInfo.InvariantCulture, $"socket:[{inode}]")));
+            }
+        });
+        var open = found.Count == 0 ? [] : OpenIn(process);
+        return found.Count(
+            one => open.Contains(one.Name) && kernel.Ask(Request(Destroy, WithAnswer, family, one.Id)) == 0);
+    }
+
+    private static byte[] Request(ushort type, ushort flags, byte family, ReadOnlySpan<byte> id)
+    {
+        var message = new byte[IdInRequest + IdBytes];
+        BinaryPrimitives.WriteInt32LittleEndian(message, message.Length);
+        BinaryPrimitives.WriteUInt16LittleEndian(message.AsSpan(4), type);
+        BinaryPrimitives.WriteUInt16LittleEndian(message.AsSpan(6), flags);
+        (message[16], message[17]) = (family, Tcp);
+        BinaryPrimitives.WriteUInt32LittleEndian(message.AsSpan(20), EstablishedOrConnecting);
+        id.CopyTo(message.AsSpan(IdInRequest));
+        return message;
+    }
+
+    private static List<string?> OpenIn(int process)
+    {
+        try
+        {
+            return [.. Directory.GetFileSystemEntries($"/proc/{process}/fd").Select(path => new FileInfo(path).LinkTarget)];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return [];
+        }
+    }
+}
