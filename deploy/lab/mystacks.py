@@ -1,4 +1,4 @@
-"""MariaDB under ours, on three hosts of the lab. Used by mariadb beside this file."""
+"""MariaDB or MySQL under ours, on three hosts of the lab. Used by mariadb beside this file."""
 import os
 import re
 import subprocess
@@ -10,10 +10,12 @@ from stacks import Ha
 SERVER = "/usr/sbin/mariadbd"
 DATA = "/var/lib/mysql"
 CONFIG = "/run/ha-lab/mariadb.cnf"
+MYSQL = os.environ.get("HA_LAB_MYSQL", "")
 
 
 class MariadbServers(Servers):
     """The servers of a lab, as processes and at their sockets."""
+    acknowledging = "rpl_semi_sync_slave_enabled"
 
     def make(self, *settings):
         """Data on the first host, as its package makes it; the others have none, and are copied."""
@@ -25,11 +27,11 @@ class MariadbServers(Servers):
         self.lab.on(self.hosts[0], "mariadb-install-db", f"--defaults-file={CONFIG}", "--user=mysql", f"--datadir={DATA}",
                     "--auth-root-authentication-method=socket", "--skip-test-db")
 
-    def ask(self, host, text):
+    def ask(self, host, text, limit=20):
         """Asks a server at its socket, from outside of its host, as root."""
         asked = subprocess.run(
             ["mariadb", "--no-defaults", "-N", "-B", "-S", f"/proc/{self.lab.init(host)}/root/run/mysqld/mysqld.sock", "--connect-timeout=3",
-             "-e", text], capture_output=True, text=True, check=False, stdin=subprocess.DEVNULL, timeout=20)
+             "-e", text], capture_output=True, text=True, check=False, stdin=subprocess.DEVNULL, timeout=limit)
         if asked.returncode:
             raise LabError(f"{host}: {asked.stderr.strip()}")
         return asked.stdout.strip()
@@ -41,7 +43,7 @@ class MariadbServers(Servers):
             return False
 
     def postmaster(self, host):
-        return [number for number, _, line in self.lab.processes(host) if re.match(r"(\S*/)?mariadbd .*--init-rpl-role", line)]
+        return [number for number, _, line in self.lab.processes(host) if re.match(r"(\S*/)?(mariadbd|mysqld) .*/ha\.pid", line)]
 
     def primary(self, standbys):
         """The one host that accepts writes, once so many replicas acknowledge; None before."""
@@ -49,8 +51,8 @@ class MariadbServers(Servers):
         for host in self.hosts:
             try:
                 # No "show status": that stands still while a commit waits for a replica.
-                said[host] = self.ask(host, "select @@global.read_only, @@global.rpl_semi_sync_slave_enabled, (select count(*) from "
-                                            "information_schema.processlist where command = 'Binlog Dump')").split() if self.lab.init(host) else []
+                said[host] = self.ask(host, f"select @@global.read_only, @@global.{self.acknowledging}, (select count(*) from "
+                                            "information_schema.processlist where command like 'Binlog Dump%')").split() if self.lab.init(host) else []
             except (LabError, subprocess.TimeoutExpired):
                 return None
         found = [host for host, words in said.items() if words[:1] == ["0"]]
@@ -61,6 +63,19 @@ class MariadbServers(Servers):
         """What all have is of no use any more, and would fill the lab's small disks."""
         for host in self.hosts:
             self.ask(host, "flush local binary logs; purge binary logs before now()")
+
+
+class MysqlServers(MariadbServers):
+    """The same of MySQL, with the account, folder and client of MariaDB's package."""
+    acknowledging = "rpl_semi_sync_replica_enabled"
+
+    def make(self, *settings):
+        with open(os.path.join(self.lab.folder, "mariadb.cnf"), "w", encoding="utf8") as file:
+            file.write("\n".join(["[mysqld]", "bind-address = *", "skip-name-resolve", "innodb_buffer_pool_size = 64M",
+                                  "loose-innodb_redo_log_capacity = 32M", "loose-mysqlx = 0", "performance_schema = 0", *settings]) + "\n")
+        for host in self.hosts:
+            self.lab.on(host, "chown", "mysql:", DATA)
+        self.lab.on(self.hosts[0], MYSQL, f"--defaults-file={CONFIG}", "--user=mysql", f"--datadir={DATA}", "--initialize-insecure")
 
 
 class OursMariadb(Ours):
@@ -76,7 +91,7 @@ fencing-levels {{ db1 = [[first], [power]], db2 = [[first], [power]], db3 = [[fi
 
     def __init__(self, lab):
         super().__init__(lab)
-        self.servers = MariadbServers(lab, list(self.hosts))
+        self.servers = (MysqlServers if MYSQL else MariadbServers)(lab, list(self.hosts))
 
     def make(self):
         super().make()
@@ -86,7 +101,8 @@ fencing-levels {{ db1 = [[first], [power]], db2 = [[first], [power]], db3 = [[fi
         """Data on the first host; gives the cluster's file."""
         self.ha = Ha(self.lab)
         self.servers.make()
-        return self.from_example("db", "10.0.0.3", ('replication_password = "secret://replicator"', f"replication_password = lab, config = {CONFIG}"))
+        other = f', binary = "{MYSQL}"' if MYSQL else ""
+        return self.from_example("db", "10.0.0.3", ('replication_password = "secret://replicator"', f"replication_password = lab, config = {CONFIG}{other}"))
 
     def user(self):
         """Whom the clients come as; a commit waits until a replica has it."""
@@ -99,8 +115,8 @@ fencing-levels {{ db1 = [[first], [power]], db2 = [[first], [power]], db3 = [[fi
     def write_alone(self, host):
         """Rows on a primary that is cut off: they wait for a replica, and nobody is told of them."""
         try:
-            self.servers.ask(host, "set statement max_statement_time = 2 for insert into test.extra values (1), (2), (3)")
-        except LabError:
+            self.servers.ask(host, "/*M! set statement max_statement_time = 2 for */ insert into test.extra values (1), (2), (3)", limit=3)
+        except (LabError, subprocess.TimeoutExpired):
             pass
 
 
@@ -108,5 +124,7 @@ def missing():
     """What is not installed here, as something to do; empty for nothing."""
     if not os.access(os.path.join(PROGRAM, "ha"), os.X_OK):
         return f"{PROGRAM}/ha does not exist: dotnet publish src/Ha.Node -c Release -o artifacts/ha"
+    if MYSQL and not os.access(MYSQL, os.X_OK):
+        return f"HA_LAB_MYSQL is {MYSQL}, which is no program: name a mysqld"
     return "" if all(map(os.path.exists, (SERVER, "/usr/bin/mariadb-backup"))) else \
         "MariaDB is not installed: deploy/need mariadb-server mariadb-backup"

@@ -5,8 +5,8 @@ using Ha.Resources.Mariadb.Workload;
 
 namespace Ha.Resources.Mariadb;
 
-/// <summary>ha:mariadb: MariaDB with semi-synchronous replication as a promotable clone. No acknowledged transaction is
-/// lost: see <see cref="VoterMachine"/>.</summary>
+/// <summary>ha:mariadb: MariaDB or MySQL with semi-synchronous replication as a promotable clone. No acknowledged
+/// transaction is lost: see <see cref="VoterMachine"/>.</summary>
 /// <param name="facts">What it sees of the cluster.</param>
 /// <param name="time">The clock.</param>
 /// <param name="log">Where it tells what it does.</param>

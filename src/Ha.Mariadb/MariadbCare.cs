@@ -18,8 +18,8 @@ internal sealed class MariadbCare(MariadbScene scene)
     private static readonly TimeSpan s_pushInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_pushTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly MariadbCopy _copy = new(scene);
     private readonly Dictionary<string, long> _silent = new(StringComparer.Ordinal);
+    private IServerCopy? _copy;
     private long? _promotedAt;
     private long _point;
     private long _pushedAt;
@@ -45,18 +45,23 @@ internal sealed class MariadbCare(MariadbScene scene)
             return "";
         }
 
+        var untold = await scene.Lineage.Tell(record, look, cancel).ConfigureAwait(false);
         await facts.SayPrimary(record.Reached.Lsn, isReady: true, cancel).ConfigureAwait(false);
         await facts.Say(ReplicaWord.Name, null, cancel).ConfigureAwait(false);
+        _copy ??= look.Dialect.CopyFor(scene);
+        var wasHolding = _copy.IsHoldingWrites;
         await _copy.Give(CancellationToken.None).ConfigureAwait(false);
         var notes = (string[])
         [
             IsWithin(s_votersRest) ? "" : await Voters(record, cancel).ConfigureAwait(false),
-            look.IsReadOnly ? "somebody made the primary read_only: it refuses writes (set global read_only = 0)" : "",
-            look.IsWaiting ? "" : "ACKNOWLEDGES WITHOUT A COPY: somebody set rpl_semi_sync_master_enabled to 0",
+            untold.Length > 0 ? $"no replica can begin to follow: {untold}" : "",
+            wasHolding ? "the primary refuses writes until a replica has a copy of its data"
+                : look.IsReadOnly ? "somebody made the primary read_only: it refuses writes (set global read_only = 0)" : "",
+            look.IsWaiting ? "" : $"ACKNOWLEDGES WITHOUT A COPY: somebody set {look.Dialect.Waiting} to 0",
         ];
         if (!look.IsWaiting)
         {
-            await scene.Do("set global rpl_semi_sync_master_enabled = 1", cancel).ConfigureAwait(false);
+            await scene.Do(sql => $"set global {sql.Waiting} = 1", cancel).ConfigureAwait(false);
         }
 
         return string.Join("; ", notes.Where(note => note.Length > 0));

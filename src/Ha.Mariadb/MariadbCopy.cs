@@ -10,7 +10,7 @@ namespace Ha.Resources.Mariadb;
 
 /// <summary>Fresh copies: one host asks for one and listens, the primary's agent connects to it and sends what
 /// mariadb-backup says. Who may talk is told through the cluster.</summary>
-internal sealed class MariadbCopy(MariadbScene scene)
+internal sealed class MariadbCopy(MariadbScene scene) : IServerCopy
 {
     /// <summary>Word of a node that wants a copy: its certificate's fingerprint.</summary>
     private const string Wanted = "copy-wanted";
@@ -59,48 +59,22 @@ internal sealed class MariadbCopy(MariadbScene scene)
         }
     }
 
-    /// <summary>Takes a fresh copy of the primary and lets it take the place of the data.</summary>
-    /// <returns>Empty, or why it could not be done.</returns>
-    public async Task<string> Take(SyncRecord record, CancellationToken cancel)
-    {
-        if (Missing() is { Length: > 0 } missing)
-        {
-            return missing;
-        }
+    /// <inheritdoc/>
+    public bool IsHoldingWrites => false;
 
+    /// <inheritdoc/>
+    public Task ClearUp(CancellationToken cancel) => Task.CompletedTask;
+
+    /// <inheritdoc/>
+    public async Task<(string Position, string Error)> Fetch(SyncRecord record, string fresh, CancellationToken cancel)
+    {
         try
         {
-            DataMark? mark = null;
-            if (!scene.Folder.HasCopy)
-            {
-                scene.Account.MakeFolder(scene.Settings.Data, (UnixFileMode)0b111_000_000);
-                var fresh = scene.Folder.BeginCopy();
-                var error = await Receive(record.Primary, fresh, cancel).ConfigureAwait(false);
-                error = error.Length > 0 ? error : await Prepare(fresh, cancel).ConfigureAwait(false);
-                if (error.Length > 0)
-                {
-                    return error;
-                }
-
-                var gtid = scene.Account.Files(() => PositionIn(fresh));
-                if (gtid.Length == 0)
-                {
-                    return "the copy does not say where it ends in the primary's log";
-                }
-
-                // While the same node is primary under the same promotion, what it had is part of that history.
-                var now = scene.Facts.Record;
-                var era = now?.Primary == record.Primary && now.Reached.Timeline == record.Reached.Timeline
-                    ? record.Reached.Timeline : 0;
-                mark = new DataMark(record.SystemId, era, DataMark.Copy, gtid);
-            }
-
-            await scene.Account.As(() => scene.Folder.PutInPlace(mark)).ConfigureAwait(false);
-            return "";
-        }
-        catch (Exception e) when (IsExpected(e))
-        {
-            return SafeText.Of($"no copy of {record.Primary}: {e.Message}");
+            var error = await Receive(record.Primary, fresh, cancel).ConfigureAwait(false);
+            error = error.Length > 0 ? error : await Prepare(fresh, cancel).ConfigureAwait(false);
+            return error.Length > 0 ? ("", error)
+                : scene.Account.Files(() => PositionIn(fresh)) is { Length: > 0 } position ? (position, "")
+                : ("", "the copy does not say where it ends in the primary's log");
         }
         finally
         {
@@ -108,8 +82,9 @@ internal sealed class MariadbCopy(MariadbScene scene)
         }
     }
 
-    private static bool IsExpected(Exception e) => e is IOException or SocketException or UnauthorizedAccessException
-        or AuthenticationException or InvalidOperationException or System.ComponentModel.Win32Exception;
+    /// <summary>What may go wrong with a copy.</summary>
+    public static bool IsExpected(Exception e) =>
+        MariadbScene.IsExpected(e) || e is AuthenticationException or System.ComponentModel.Win32Exception;
 
     private async Task<string> Receive(string primary, string fresh, CancellationToken cancel)
     {

@@ -72,9 +72,15 @@ internal sealed class MariadbDemotion(MariadbScene scene)
                 && (await scene.Apply(limit / 4, CancellationToken.None).ConfigureAwait(false)).Length == 0,
         };
         if (isAtRest && scene.IsComplete && scene.Folder.Mark is { } mark
-            && await scene.Look(CancellationToken.None).ConfigureAwait(false) is { } last)
+            && await scene.Look(CancellationToken.None).ConfigureAwait(false) is { } last
+            && scene.Lineage.Errant(last).Length == 0)
         {
-            scene.Folder.Write(mark with { Run = DataMark.Rest, Gtid = LaterOf(last.Logged, last.Applied) });
+            scene.Folder.Write(mark with { Run = DataMark.Rest, Gtid = GtidText.Both(last.Logged, last.Applied) });
+        }
+
+        if (isAtRest)
+        {
+            await scene.StopApplying(CancellationToken.None).ConfigureAwait(false);
         }
 
         // A replica that did not answer may be busy with its recovery, which is not to be done twice; a primary may
@@ -92,7 +98,8 @@ internal sealed class MariadbDemotion(MariadbScene scene)
             return false;
         }
 
-        if (await scene.Do("set global read_only = 1", patience, CancellationToken.None).ConfigureAwait(false) is { Length: > 0 })
+        if (await scene.Do(sql => sql.Seal, patience, CancellationToken.None).ConfigureAwait(false)
+            is { Length: > 0 })
         {
             scene.Log("the server does not end its writes in time: it is killed");
             return false;
@@ -100,9 +107,6 @@ internal sealed class MariadbDemotion(MariadbScene scene)
 
         // They learn of it now, and not at their next write.
         await scene.SendClientsAway(CancellationToken.None).ConfigureAwait(false);
-        return (await scene.Do("set global rpl_semi_sync_master_enabled = 0", CancellationToken.None).ConfigureAwait(false)).Length == 0;
+        return (await scene.Do(sql => $"set global {sql.Waiting} = 0", CancellationToken.None).ConfigureAwait(false)).Length == 0;
     }
-
-    private static string LaterOf(string one, string other) =>
-        GtidText.Own(GtidText.NumberOf(one) >= GtidText.NumberOf(other) ? one : other);
 }

@@ -12,17 +12,31 @@ internal sealed class MariadbFolder(MariadbSettings settings, ServerAccount acco
     private const long LongestLogBytes = 16L << 20;
     private const int LastLines = 200;
     private const string MarkFile = "ha-mark";
+    private const string LineageFile = "ha-lineage";
+    private const string Seed = "ha-seed";
     private const string Complete = "ha-complete";
     private const string Moving = "ha-moving";
 
     // What a server makes for itself, and what file systems and packages keep there.
     private static readonly string[] s_ownFolders =
-        ["mysql", "performance_schema", "sys", "test", "lost+found", Fresh, Complete, Moving];
+        ["mysql", "performance_schema", "sys", "test", "lost+found", Fresh, Seed, Complete, Moving];
 
     /// <summary>Where a copy is made, until it takes the data's place.</summary>
     public const string Fresh = "ha-new";
 
+    /// <summary>Has <see cref="ServerDialect.FirstStatements"/>.</summary>
+    public const string FirstFile = "ha-first.sql";
+
     private (DataMark? Mark, bool IsRead) _mark;
+    private GtidSet? _lineage;
+
+    /// <summary>Where the server has its own data that takes a copy: see <see cref="MysqlCopy"/>.</summary>
+    public string SeedFolder => Of(Seed);
+
+    /// <summary>The lineage of the last primary that this data followed or was (<see cref="LineageChecks"/>); null for
+    /// none.</summary>
+    public GtidSet? Lineage => _lineage ??= account.Files(
+        () => File.Exists(Of(LineageFile)) ? GtidSet.Parse(File.ReadAllText(Of(LineageFile))) ?? GtidSet.Empty : null);
 
     /// <summary>What is in it.</summary>
     public DataKind Kind => account.Files(() =>
@@ -69,19 +83,41 @@ internal sealed class MariadbFolder(MariadbSettings settings, ServerAccount acco
             return;
         }
 
-        account.Files(() => WriteTo(settings.Data, mark));
+        account.Files(() => WriteTo(Of(MarkFile), mark.Text));
         _mark = (mark, true);
     }
+
+    /// <summary>Keeps the lineage, on the disk when this returns.</summary>
+    public void Write(GtidSet lineage)
+    {
+        if (Lineage != lineage)
+        {
+            account.Files(() => WriteTo(Of(LineageFile), lineage.Text));
+            _lineage = lineage;
+        }
+    }
+
+    /// <summary>Writes what the server does first: these statements, then those of its configuration's file.</summary>
+    public void WriteFirst(string statements, string? configured) => account.Files(() =>
+    {
+        var text = statements + (configured is { Length: > 0 } ? File.ReadAllText(Of(configured)) : "");
+
+        // The disk may be full.
+        if (!File.Exists(Of(FirstFile)) || File.ReadAllText(Of(FirstFile)) != text + "\n")
+        {
+            WriteTo(Of(FirstFile), text, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        }
+    });
 
     /// <summary>Puts a copy in the place of the data. Whatever ends it in the middle, it can be done again: until it is
     /// done the folder counts as empty, and the copy is whole.</summary>
     /// <param name="mark">The copy's; null to go on with one that was complete before.</param>
     public bool PutInPlace(DataMark? mark)
     {
-        _mark = default;
+        (_mark, _lineage) = (default, null);
         if (mark is not null)
         {
-            WriteTo(Of(Fresh), mark);
+            WriteTo(Path.Combine(Of(Fresh), MarkFile), mark.Text);
             Directory.Move(Of(Fresh), Of(Complete));
         }
 
@@ -140,12 +176,13 @@ internal sealed class MariadbFolder(MariadbSettings settings, ServerAccount acco
 
     private string Of(string name) => Path.Combine(settings.Data, name);
 
-    private static void WriteTo(string folder, DataMark mark)
+    private static void WriteTo(string path, string text, UnixFileMode? mode = null)
     {
-        var (path, next) = (Path.Combine(folder, MarkFile), Path.Combine(folder, MarkFile + ".new"));
-        using (var file = new FileStream(next, FileMode.Create, FileAccess.Write))
+        var next = path + ".new";
+        using (var file = new FileStream(
+            next, new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = mode }))
         {
-            file.Write(Encoding.UTF8.GetBytes(mark.Text + "\n"));
+            file.Write(Encoding.UTF8.GetBytes(text + "\n"));
             file.Flush(flushToDisk: true);
         }
 

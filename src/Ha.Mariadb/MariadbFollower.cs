@@ -21,14 +21,11 @@ internal sealed class MariadbFollower(MariadbScene scene)
     private static readonly TimeSpan s_applyTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_endTimeout = TimeSpan.FromSeconds(30);
 
-    // The primary's log does not reach back to where this one ends, or ends elsewhere.
-    private const int NoSuchPosition = 1236;
-
-    private readonly MariadbCopy _copy = new(scene);
     private long _begunAt;
     private long _failedAt;
     private long _wellAt;
     private bool _isAstray;
+    private string _whyAstray = "";
     private string _trouble = "";
     private string _followed = "";
     private long? _silentUnder;
@@ -100,7 +97,7 @@ internal sealed class MariadbFollower(MariadbScene scene)
         if (step is MariadbJoinStep.Refuse or MariadbJoinStep.Clone or MariadbJoinStep.Wait)
         {
             _trouble = step == MariadbJoinStep.Refuse ? Refusal : "waits for a primary, to have a copy of its data";
-            return step == MariadbJoinStep.Clone && await GiveUp("its data is none of this cluster's").ConfigureAwait(false);
+            return step == MariadbJoinStep.Clone && await GiveUp(_isAstray ? _whyAstray : "its data is none of this cluster's").ConfigureAwait(false);
         }
 
         if (_followed != NameOf(record))
@@ -145,6 +142,7 @@ internal sealed class MariadbFollower(MariadbScene scene)
         }
 
         scene.Forget();
+        await scene.Programs.Dialect.CopyFor(scene).ClearUp(cancel).ConfigureAwait(false);
         var era = scene.Facts.Record?.Reached.Timeline ?? 0;
         var error = await scene.Programs.Start(isWhole, era, cancel).ConfigureAwait(false);
         var began = scene.Time.GetTimestamp();
@@ -173,24 +171,60 @@ internal sealed class MariadbFollower(MariadbScene scene)
         await SaySilent(cancel).ConfigureAwait(false);
         var record = scene.Facts.Record!;
         scene.Log($"takes a fresh copy of {record.Primary}");
-        var error = await _copy.Take(record, cancel).ConfigureAwait(false);
+        var error = await TakeCopy(record, cancel).ConfigureAwait(false);
         if (error.Length > 0)
         {
             scene.Log(error);
             return error;
         }
 
-        _isAstray = false;
+        (_isAstray, _whyAstray) = (false, "");
         return await Start(isWhole: false, cancel).ConfigureAwait(false);
+    }
+
+    // Takes a fresh copy of the primary and lets it take the place of the data.
+    private async Task<string> TakeCopy(SyncRecord record, CancellationToken cancel)
+    {
+        var programs = scene.Programs;
+        var missing = await programs.Missing(cancel).ConfigureAwait(false);
+        missing = missing.Length > 0 ? missing
+            : programs.Dialect.CopyRefusal(await programs.Configured(cancel).ConfigureAwait(false));
+        if (missing.Length > 0)
+        {
+            return missing;
+        }
+
+        try
+        {
+            DataMark? mark = null;
+            if (!scene.Folder.HasCopy)
+            {
+                scene.Account.MakeFolder(scene.Settings.Data, (UnixFileMode)0b111_000_000);
+                var (position, error) = await programs.Dialect.CopyFor(scene)
+                    .Fetch(record, scene.Folder.BeginCopy(), cancel).ConfigureAwait(false);
+                if (error.Length > 0)
+                {
+                    return error;
+                }
+
+                // While the same node is primary under the same promotion, what it had is part of that history.
+                var era = scene.Facts.Record is { } now && NameOf(now) == NameOf(record) ? record.Reached.Timeline : 0;
+                mark = new DataMark(record.SystemId, era, DataMark.Copy, position);
+            }
+
+            await scene.Account.As(() => scene.Folder.PutInPlace(mark)).ConfigureAwait(false);
+            return "";
+        }
+        catch (Exception e) when (MariadbCopy.IsExpected(e))
+        {
+            return SafeText.Of($"no copy of {record.Primary}: {e.Message}");
+        }
     }
 
     // Its log begins where the primary's was when it was copied.
     private async Task BeginCopy(DataMark mark, CancellationToken cancel)
     {
-        var gtid = MariadbSession.Quoted(mark.Gtid);
-        _trouble = await scene.Do(
-            $"reset master; set global gtid_binlog_state = {gtid}; set global gtid_slave_pos = {gtid}", cancel)
-            .ConfigureAwait(false);
+        _trouble = await scene.Do(sql => sql.BeginCopy(mark.Gtid), cancel).ConfigureAwait(false);
         if (_trouble.Length == 0)
         {
             scene.Folder.Write(mark with { Run = DataMark.Rest });
@@ -208,6 +242,21 @@ internal sealed class MariadbFollower(MariadbScene scene)
             _isAstray = true;
             return await GiveUp($"it has transactions up to {look.Number} that {record.Primary}, promoted at {record.Reached.Lsn}, never had")
                 .ConfigureAwait(false);
+        }
+
+        if (look.Sets is { } sets)
+        {
+            if (scene.Lineage.Of(record) is not { } lineage)
+            {
+                return false;
+            }
+
+            if (LineageChecks.Foreign(sets, lineage) is { IsEmpty: false } foreign)
+            {
+                return await Leave($"it has transactions that {record.Primary} never had: {foreign.Text}", cancel).ConfigureAwait(false);
+            }
+
+            scene.Folder.Write(lineage);
         }
 
         _trouble = await scene.StopReceiving(cancel).ConfigureAwait(false);
@@ -233,13 +282,11 @@ internal sealed class MariadbFollower(MariadbScene scene)
         _isFollowing = true;
         await Speak(cancel).ConfigureAwait(false);
         scene.Folder.Write(new DataMark(mark.Identity, isBeginning ? era : mark.Era, isComplete ? scene.Run : "", ""));
-        var begin = GtidText.NumberOf(look.Logged) > GtidText.NumberOf(look.Applied)
-            ? "set global gtid_slave_pos = @@global.gtid_binlog_pos; " : "";
-        _trouble = await scene.Do(
-            $"stop slave; {begin}{SourceText(scene.Settings, scene.Facts.Cluster.AddressOf(record.Primary))}; "
-            + "set global rpl_semi_sync_master_enabled = 0; "
+        _trouble = await scene.StopApplying(cancel).ConfigureAwait(false);
+        _trouble = _trouble.Length > 0 ? _trouble : await scene.Do(
+            sql => $"{sql.Follow(scene.Settings, scene.Facts.Cluster.AddressOf(record.Primary), look)}; set global {sql.Waiting} = 0; "
             + $"set global server_id = {MariadbPrograms.ReplicaIdOf(self, era)}; "
-            + $"set global rpl_semi_sync_slave_enabled = {(mayAcknowledge ? 1 : 0)}; start slave", cancel).ConfigureAwait(false);
+            + $"set global {sql.Acknowledging} = {(mayAcknowledge ? 1 : 0)}; start {sql.Replica}", cancel).ConfigureAwait(false);
         if (_trouble.Length == 0)
         {
             scene.Log($"follows {record.Primary}{(mayAcknowledge ? "" : ", and acknowledges nothing yet")}");
@@ -249,16 +296,35 @@ internal sealed class MariadbFollower(MariadbScene scene)
         return false;
     }
 
-    /// <summary>Names the server that is followed.</summary>
-    public static string SourceText(MariadbSettings settings, string address) => string.Create(
-        CultureInfo.InvariantCulture,
-        $"change master to master_host = {MariadbSession.Quoted(address)}, master_port = {settings.Port}, ")
-        + $"master_user = {MariadbSession.Quoted(settings.ReplicationUser)}, "
-        + $"master_password = {MariadbSession.Quoted(settings.ReplicationPassword ?? "")}, "
-        + "master_use_gtid = slave_pos, master_connect_retry = 1, master_heartbeat_period = 2";
+    // MySQL would go on to follow and to acknowledge, with data that nobody may be promoted by.
+    private async Task<bool> Leave(string why, CancellationToken cancel)
+    {
+        _trouble = await scene.StopReceiving(cancel).ConfigureAwait(false);
+        if (_trouble.Length > 0)
+        {
+            return false;
+        }
+
+        _isAstray = true;
+        await SaySilent(cancel).ConfigureAwait(false);
+        return await GiveUp(why).ConfigureAwait(false);
+    }
+
+    private Task<string> Acknowledge(bool isOn, CancellationToken cancel) => scene.Do(
+        sql => $"stop {sql.Replica} io_thread; set global {sql.Acknowledging} = {(isOn ? 1 : 0)}; start {sql.Replica} io_thread", cancel);
 
     private async Task<bool> Keep(SyncRecord record, DataMark mark, MariadbLook look, CancellationToken cancel)
     {
+        if (scene.Lineage.Of(record) is { } lineage)
+        {
+            scene.Folder.Write(lineage);
+        }
+
+        if (scene.Lineage.Errant(look) is { Length: > 0 } errant)
+        {
+            return await Leave(errant, cancel).ConfigureAwait(false);
+        }
+
         _isFollowing = look.Source is { IsWell: true };
         if (!_isFollowing)
         {
@@ -285,17 +351,13 @@ internal sealed class MariadbFollower(MariadbScene scene)
             // received.
             _silentUnder = null;
             await Speak(cancel).ConfigureAwait(false);
-            _trouble = await scene.Do(
-                "stop slave io_thread; set global rpl_semi_sync_slave_enabled = 1; start slave io_thread", cancel)
-                .ConfigureAwait(false);
+            _trouble = await Acknowledge(isOn: true, cancel).ConfigureAwait(false);
             return false;
         }
 
         if (look.MayAcknowledge && !isVoter)
         {
-            _trouble = await scene.Do(
-                "stop slave io_thread; set global rpl_semi_sync_slave_enabled = 0; start slave io_thread", cancel)
-                .ConfigureAwait(false);
+            _trouble = await Acknowledge(isOn: false, cancel).ConfigureAwait(false);
         }
         else if (!look.MayAcknowledge)
         {
@@ -325,8 +387,7 @@ internal sealed class MariadbFollower(MariadbScene scene)
             return await Turn(record, mark, look, cancel).ConfigureAwait(false);
         }
 
-        var (cannotReceive, cannotApply) = (
-            source.ReceiveError.Number == NoSuchPosition, source.ApplyError.Number != 0);
+        var (cannotReceive, cannotApply) = (source.HasNoPosition, source.ApplyError.Number != 0);
         _trouble = cannotApply ? $"cannot apply what {record.Primary} has: {source.ApplyError.Text}"
             : source.ReceiveError.Number != 0 ? $"does not receive from {record.Primary}: {source.ReceiveError.Text}" : _trouble;
         if (scene.Time.GetElapsedTime(_wellAt) < s_astrayAfter)
@@ -348,8 +409,12 @@ internal sealed class MariadbFollower(MariadbScene scene)
 
     private async Task<bool> GiveUp(string why)
     {
-        scene.Log($"cannot follow the primary with its data: {why}");
-        _trouble = why;
+        if (why != _whyAstray)
+        {
+            scene.Log($"cannot follow the primary with its data: {why}");
+        }
+
+        _trouble = _whyAstray = why;
         if (!scene.Settings.IsCloned)
         {
             _trouble = $"{why}; empty {scene.Settings.Data} to have it copied (rejoin = none)";

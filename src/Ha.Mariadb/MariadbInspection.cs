@@ -46,7 +46,7 @@ public static class MariadbInspection
         var (account, error) = ServerAccount.Find(settings.User);
         if (account is null)
         {
-            return [new HostFinding(WrongFolder, error, "install mariadb-server on this host, or set user")];
+            return [new HostFinding(WrongFolder, error, "install mariadb-server or mysql-server on this host, or set user")];
         }
 
         var programs = new MariadbPrograms(settings, account, new MariadbFolder(settings, account, ""), "");
@@ -56,17 +56,18 @@ public static class MariadbInspection
         }
 
         var findings = new List<HostFinding>();
-        if (MariadbCopy.Missing() is { Length: > 0 } noCopy)
+        var configured = await programs.Configured(cancel).ConfigureAwait(false);
+        if (programs.Dialect.CopyRefusal(configured) is { Length: > 0 } noCopy)
         {
             findings.Add(new HostFinding(NoCopy, $"no data can be copied from or to this host: {noCopy}", ""));
         }
 
         findings.AddRange(Units());
-        findings.AddRange(Address(await programs.Configured(cancel).ConfigureAwait(false)));
+        findings.AddRange(Address(configured));
         if (Directory.Exists(settings.Data) && account.Owns(settings.Data) == false)
         {
             findings.Add(new HostFinding(
-                WrongFolder, $"{settings.Data} is not {account.Name}'s: MariaDB does not start", $"chown -R {account.Name}: {settings.Data}"));
+                WrongFolder, $"{settings.Data} is not {account.Name}'s: the server does not start", $"chown -R {account.Name}: {settings.Data}"));
         }
 
         findings.AddRange(await Tables(settings, account, cancel).ConfigureAwait(false));
@@ -86,7 +87,7 @@ public static class MariadbInspection
         {
             yield return new HostFinding(
                 Unreachable, $"the server listens at {address} alone: neither replicas nor clients of the cluster's address reach it",
-                "set bind-address = * (Debian: /etc/mysql/mariadb.conf.d/50-server.cnf), and let a firewall say who may come");
+                "set bind-address = * (Debian: /etc/mysql/mariadb.conf.d/50-server.cnf, or mysql.conf.d/mysqld.cnf), and let a firewall say who may come");
         }
     }
 
@@ -152,7 +153,8 @@ public static class MariadbInspection
             return new HostFinding(
                 NoReplica, $"{node.Node} lets no replica in as '{settings.ReplicationUser}': {SafeText.Of(e.Message)}",
                 "give replication_password the password that this user has there (ha secret set), or there: "
-                + $"create or replace user {settings.ReplicationUser} identified by '...'; grant replication slave on *.* to {settings.ReplicationUser}");
+                + $"create user if not exists {settings.ReplicationUser}; alter user {settings.ReplicationUser} identified by '...'; "
+                + $"grant replication slave on *.* to {settings.ReplicationUser}");
         }
         catch (Exception e) when (MariadbScene.IsExpected(e))
         {

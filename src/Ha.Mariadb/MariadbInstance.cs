@@ -11,6 +11,9 @@ internal sealed class MariadbInstance : IDatabaseInstance
     // Of the score that a server has before the first promotion: less than this, and more than there are nodes.
     private const int FreshHandicap = 50;
 
+    private const string Stranger =
+        "a server runs that the cluster did not start: systemctl disable --now mariadb.socket mariadb (or mysql)";
+
     private static readonly TimeSpan s_lookInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan s_readyInterval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan s_lowerTimeout = TimeSpan.FromSeconds(10);
@@ -204,14 +207,22 @@ internal sealed class MariadbInstance : IDatabaseInstance
     private async Task Adopt(CancellationToken cancel)
     {
         using var turn = await _turns.Take(cancel).ConfigureAwait(false);
-        if (_wanted != ServerRole.Stopped || await _scene.Look(cancel).ConfigureAwait(false) is not { } look)
+        if (_wanted != ServerRole.Stopped)
         {
+            return;
+        }
+
+        if (await _scene.Look(cancel).ConfigureAwait(false) is not { } look)
+        {
+            // A MySQL that somebody else started does not know the agent.
+            _failure = ServerProcess.TitleOf(_scene.Process.Id) is { Length: > 0 } title
+                && !title.Contains(MariadbPrograms.NumberFile, StringComparison.Ordinal) ? Stranger : _failure;
             return;
         }
 
         var isPrimary = !look.IsReadOnly && _scene.Facts.Record?.Primary == _scene.Facts.Cluster.Self;
         _scene.Log(isPrimary ? "finds a primary that runs" : "finds a server that runs");
-        _failure = look.IsOurs ? "" : "a server runs that the cluster did not start: systemctl disable --now mariadb.socket mariadb";
+        _failure = look.IsOurs ? "" : Stranger;
         _follower.Begin();
         _care.Begin(isPromoted: false);
         _wanted = isPrimary ? ServerRole.Primary : ServerRole.Standby;
@@ -290,10 +301,10 @@ internal sealed class MariadbInstance : IDatabaseInstance
         }
         else
         {
-            if (!look.IsReadOnly)
+            if (!look.IsSealed)
             {
                 _scene.Log("the server accepts writes, and nobody promoted it: it is read_only again");
-                await _scene.Do("set global read_only = 1", cancel).ConfigureAwait(false);
+                await _scene.Do(sql => sql.Seal, cancel).ConfigureAwait(false);
             }
 
             if (await _follower.Follow(look, cancel).ConfigureAwait(false))
@@ -317,7 +328,7 @@ internal sealed class MariadbInstance : IDatabaseInstance
     private int? ScoreOf(MariadbLook look)
     {
         var (facts, kind) = (_scene.Facts, _scene.Folder.Kind);
-        if (_failure.Length > 0 || look.Source?.ApplyError.Number is > 0
+        if (_failure.Length > 0 || look.Source?.ApplyError.Number is > 0 || _scene.Lineage.Errant(look).Length > 0
             || (kind == DataKind.Marked && !_scene.IsComplete))
         {
             return null;
@@ -339,6 +350,7 @@ internal sealed class MariadbInstance : IDatabaseInstance
             _scene.Process.Find();
             if (await _scene.LetGo(cancel).ConfigureAwait(false)
                 && await _scene.Report(cancel).ConfigureAwait(false) is { } own
+                && (await _scene.Lineage.TellHeld(cancel).ConfigureAwait(false)).Length == 0
                 && (await _scene.Facts.Answer(question, own, cancel).ConfigureAwait(false)).Length == 0)
             {
                 _answered.Add(question);

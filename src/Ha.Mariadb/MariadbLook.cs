@@ -1,20 +1,22 @@
 namespace Ha.Resources.Mariadb;
 
 /// <summary>What a server says of itself.</summary>
+/// <param name="Dialect">Which kind of server it is.</param>
 /// <param name="IsReadOnly">It takes no writes of ordinary users.</param>
+/// <param name="IsSealed">See <see cref="ServerDialect.Seal"/>.</param>
 /// <param name="Logged">Where its own log ends.</param>
 /// <param name="Applied">The last transaction that it applied of another server's.</param>
 /// <param name="MayAcknowledge">It tells its primary what it has received.</param>
 /// <param name="IsWaiting">Its commits wait for a replica.</param>
 /// <param name="Source">Whom it follows; null for nobody.</param>
 /// <param name="IsOurs">The agent started it, with all that its promise rests on.</param>
+/// <param name="Sets">Its transactions one by one; null for MariaDB, which does not say that.</param>
 internal sealed record MariadbLook(
-    bool IsReadOnly, string Logged, string Applied, bool MayAcknowledge, bool IsWaiting, SourceLook? Source,
-        bool IsOurs)
+    ServerDialect Dialect, bool IsReadOnly, bool IsSealed, string Logged, string Applied, bool MayAcknowledge,
+    bool IsWaiting, SourceLook? Source, bool IsOurs, GtidLook? Sets)
 {
     /// <summary>Number of the last transaction that it has, applied or not.</summary>
-    public ulong Number => Math.Max(
-        Math.Max(GtidText.NumberOf(Logged), GtidText.NumberOf(Applied)), GtidText.NumberOf(Source?.Received));
+    public ulong Number => GtidText.NumberOf(GtidText.Both(GtidText.Both(Logged, Applied), Source?.Received ?? ""));
 }
 
 /// <summary>What a replica says of the server that it follows.</summary>
@@ -30,4 +32,8 @@ internal sealed record SourceLook(
 {
     /// <summary>It receives and applies.</summary>
     public bool IsWell => Receiving == "Yes" && Applying == "Yes";
+
+    /// <summary>The primary's log does not reach back to where this one ends, or ends elsewhere: by MariaDB's number
+    /// for that, or MySQL's.</summary>
+    public bool HasNoPosition => ReceiveError.Number is 1236 or 13114;
 }

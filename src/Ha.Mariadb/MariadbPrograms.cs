@@ -4,7 +4,7 @@ using Ha.Resources.Database;
 
 namespace Ha.Resources.Mariadb;
 
-/// <summary>MariaDB's own programs, run as the server's account.</summary>
+/// <summary>The server's own programs, run as its account.</summary>
 internal sealed class MariadbPrograms(
     MariadbSettings settings, ServerAccount account, MariadbFolder folder, string node)
 {
@@ -27,6 +27,9 @@ internal sealed class MariadbPrograms(
 
     private string? _refusal;
 
+    /// <summary>Which kind the server's program is, once <see cref="Missing"/> has asked it.</summary>
+    public ServerDialect Dialect { get; private set; } = ServerDialect.Mariadb;
+
     /// <summary>The server's program; null where there is none.</summary>
     public string? Server => settings.Binary is { } named ? (File.Exists(named) ? named : null)
         : Array.Find(s_places, File.Exists);
@@ -37,14 +40,19 @@ internal sealed class MariadbPrograms(
         if (Server is not { } server)
         {
             return settings.Binary is { } named ? $"{named} does not exist; set binary"
-                : "there is no MariaDB server on this host: install mariadb-server, or set binary";
+                : "there is no MariaDB or MySQL server on this host: install mariadb-server or mysql-server, or set binary";
         }
 
         if (_refusal is null)
         {
             var end = await account.Run(server, ["--version"], s_noEnvironment, s_askTimeout, cancel).ConfigureAwait(false);
-            _refusal = !end.Output.Contains("MariaDB", StringComparison.Ordinal) || MariadbVersions.Of(end.Output) is not { } version
-                ? $"{server} is not MariaDB: it says '{SafeText.Of(end.Output.Trim())}'" : MariadbVersions.Refusal(version);
+            if (!end.Output.Contains(" Ver ", StringComparison.Ordinal) || MariadbVersions.Of(end.Output) is not { } version)
+            {
+                return $"{server} is neither MariaDB nor MySQL: it says '{SafeText.Of(end.Output.Trim())}'";
+            }
+
+            Dialect = end.Output.Contains("-MariaDB", StringComparison.Ordinal) ? ServerDialect.Mariadb : ServerDialect.Mysql;
+            _refusal = Dialect.Refusal(version, settings);
         }
 
         return _refusal;
@@ -63,13 +71,17 @@ internal sealed class MariadbPrograms(
         folder.TurnLog();
         var configured = await Configured(cancel).ConfigureAwait(false);
         cancel.ThrowIfCancellationRequested();
+        if (Dialect.FirstStatements(settings) is { } statements)
+        {
+            folder.WriteFirst(statements, ValueOf(configured, "init-file"));
+        }
 
         // From here on nobody ends it in the middle: its server would go on, and not be seen yet.
         var script = string.Create(
             CultureInfo.InvariantCulture,
             $"ulimit -n {OpenFiles} 2> /dev/null; exec /usr/bin/setsid -f \"$@\" >> \"$0\" 2>&1 < /dev/null");
         var end = await account.Run(
-            "/bin/sh", ["-c", script, folder.StartLog, Server!, .. Arguments(settings, ReplicaIdOf(node, era), isWhole, configured)],
+            "/bin/sh", ["-c", script, folder.StartLog, Server!, .. Arguments(Dialect, settings, ReplicaIdOf(node, era), isWhole, configured)],
             s_noEnvironment, s_askTimeout, CancellationToken.None).ConfigureAwait(false);
         return end is { ExitCode: 0 } ? "" : SafeText.Of($"{Server} could not be started: {end.Errors.Trim()}");
     }
@@ -94,38 +106,20 @@ internal sealed class MariadbPrograms(
 
     /// <summary>The server's command line: what the promise to lose nothing rests on is said here, whatever its
     /// configuration says. Pure.</summary>
+    /// <param name="dialect">Its kind.</param>
     /// <param name="settings">Where the server is.</param>
     /// <param name="id">Its number.</param>
     /// <param name="isWhole">See <see cref="Start"/>.</param>
     /// <param name="configured">Options of its configuration.</param>
     public static IReadOnlyList<string> Arguments(
-        MariadbSettings settings, uint id, bool isWhole, IReadOnlyList<string> configured)
-    {
-        var threads = int.TryParse(
-            ValueOf(configured, "slave-parallel-threads"), NumberStyles.None, CultureInfo.InvariantCulture, out var own)
-                ? Math.Max(own, 4) : 4;
-        List<string> arguments =
-        [
-            .. ConfigFile(settings), $"--datadir={settings.Data}", $"--socket={settings.Socket}",
-            string.Create(CultureInfo.InvariantCulture, $"--port={settings.Port}"), $"--pid-file={settings.Data}{NumberFile}",
-            string.Create(CultureInfo.InvariantCulture, $"--server-id={id}"),
-            "--read-only=1", "--skip-slave-start=1", "--log-slave-updates=1", "--relay-log=ha-relay",
-            "--gtid-domain-id=0", "--gtid-strict-mode=1", "--sync-binlog=1", "--innodb-flush-log-at-trx-commit=1",
-            string.Create(CultureInfo.InvariantCulture, $"--slave-parallel-threads={threads}"), "--slave-net-timeout=10",
-            "--rpl-semi-sync-slave-kill-conn-timeout=1",
-            // A replica says itself when it may acknowledge, a primary when it begins to wait: for one copy, for ever.
-            "--rpl-semi-sync-slave-enabled=0", "--rpl-semi-sync-master-enabled=0",
-            "--rpl-semi-sync-master-timeout=4294967295", "--rpl-semi-sync-master-wait-no-slave=1",
-            "--rpl-semi-sync-master-wait-point=AFTER_SYNC",
-            $"--init-rpl-role={(isWhole ? "MASTER" : "SLAVE")}",
-        ];
-        if (ValueOf(configured, "log-bin") is null)
-        {
-            arguments.Add("--log-bin=ha-bin");
-        }
-
-        return arguments;
-    }
+        ServerDialect dialect, MariadbSettings settings, uint id, bool isWhole, IReadOnlyList<string> configured) =>
+    [
+        .. ConfigFile(settings), $"--datadir={settings.Data}", $"--socket={settings.Socket}",
+        string.Create(CultureInfo.InvariantCulture, $"--port={settings.Port}"), $"--pid-file={settings.Data}{NumberFile}",
+        string.Create(CultureInfo.InvariantCulture, $"--server-id={id}"),
+        "--read-only=1", "--relay-log=ha-relay", "--sync-binlog=1", "--innodb-flush-log-at-trx-commit=1",
+        .. dialect.Options(settings, isWhole, configured),
+    ];
 
     /// <summary>A primary's number, of which no two may be the same: from the name of its node.</summary>
     public static uint PrimaryIdOf(string node) =>
@@ -136,7 +130,7 @@ internal sealed class MariadbPrograms(
     public static uint ReplicaIdOf(string node, int era) =>
         PrimaryIdOf(string.Create(CultureInfo.InvariantCulture, $"{node} {era}"));
 
-    // The server wants it first.
-    private static string[] ConfigFile(MariadbSettings settings) =>
+    /// <summary>The option that names the configuration, if any: the server wants it first.</summary>
+    public static string[] ConfigFile(MariadbSettings settings) =>
         settings.ConfigFile is { } file ? [$"--defaults-file={file}"] : [];
 }

@@ -41,6 +41,9 @@ internal sealed class MariadbPromotion : ICandidate
 
     Task<bool> ICandidate.LetGo(CancellationToken cancel) => _scene.LetGo(cancel);
 
+    PromotionAnswer ICandidate.May(PromotionView view) => _scene.Last?.Sets is { } sets
+        ? LineageChecks.May(view, sets.All, _scene.Lineage.HeldBy) : PromotionChecks.May(view);
+
     // Where nobody has a database yet, whoever is promoted begins one.
     async Task<DataReport?> ICandidate.Report(CancellationToken cancel) =>
         await _scene.Report(cancel).ConfigureAwait(false) is { } own
@@ -83,14 +86,17 @@ internal sealed class MariadbPromotion : ICandidate
         _parts.Chosen();
         var record = VoterMachine.AtPromotion(facts.Cluster.Self, seen, own.SystemId, look.Number);
         var committing = facts.Write(seen, record, cancel);
-        error = await _scene.Do(
-            $"stop slave; reset slave all; set global server_id = {MariadbPrograms.PrimaryIdOf(facts.Cluster.Self)}; "
-            + "set global rpl_semi_sync_slave_enabled = 0; set global rpl_semi_sync_master_enabled = 1",
+        var telling = _scene.Lineage.Tell(record, look, cancel);
+        error = await _scene.StopApplying(cancel).ConfigureAwait(false);
+        error = error.Length > 0 ? error : await _scene.Do(
+            sql => $"reset {sql.Replica} all; set global server_id = {MariadbPrograms.PrimaryIdOf(facts.Cluster.Self)}; "
+            + $"set global {sql.Acknowledging} = 0; set global {sql.Waiting} = 1",
             cancel).ConfigureAwait(false);
 
         // Who was connected before would go on to write under the replica's number: see MariadbPrograms.ReplicaIdOf.
         await _scene.SendClientsAway(cancel).ConfigureAwait(false);
         var refused = await committing.ConfigureAwait(false);
+        await telling.ConfigureAwait(false);
         if (error.Length > 0 || refused.Length > 0)
         {
             return refused.Length > 0 ? $"the promotion could not be committed: {refused}" : error;
@@ -123,8 +129,9 @@ internal sealed class MariadbPromotion : ICandidate
         if (look.Source?.Host != address || look.Source.Receiving != "Yes")
         {
             var error = await _scene.Apply(s_fetchTimeout, cancel).ConfigureAwait(false);
+            error = error.Length > 0 ? error : await _scene.StopApplying(cancel).ConfigureAwait(false);
             error = error.Length > 0 ? error : await _scene.Do(
-                $"stop slave; {MariadbFollower.SourceText(_scene.Settings, address)}; start slave", cancel).ConfigureAwait(false);
+                sql => $"{sql.Follow(_scene.Settings, address, look)}; start {sql.Replica}", cancel).ConfigureAwait(false);
             if (error.Length > 0)
             {
                 return error;
@@ -157,19 +164,12 @@ internal sealed class MariadbPromotion : ICandidate
     }
 
     // Before the first commit has to wait for a replica: none could come without it.
-    private Task<string> MakeUser(CancellationToken cancel)
-    {
-        var settings = _scene.Settings;
-        var user = $"{MariadbSession.Quoted(settings.ReplicationUser)}@'%'";
-        return _scene.Do(
-            $"set session server_id = {MariadbPrograms.PrimaryIdOf(_scene.Facts.Cluster.Self)}; create user if not exists {user} identified by {MariadbSession.Quoted(settings.ReplicationPassword ?? "")}; "
-            + $"grant replication slave on *.* to {user}", cancel);
-    }
+    private Task<string> MakeUser(CancellationToken cancel) => _scene.Do(
+        sql => sql.MakeUser(_scene.Settings, MariadbPrograms.PrimaryIdOf(_scene.Facts.Cluster.Self)), cancel);
 
     // What is in the log, without what still waits for a replica.
-    private async Task<long?> Completed() => await _scene.Texts(
-        "select concat_ws(' ', @@global.gtid_binlog_pos, (select count(*) from information_schema.processlist "
-        + "where state like 'Waiting for semi-sync ACK%'))", CancellationToken.None).ConfigureAwait(false) is [var text]
-            ? (long)GtidText.NumberOf(text.Split(' ')[0]) - long.Parse(
-                text.Split(' ')[^1], CultureInfo.InvariantCulture) : null;
+    private async Task<long?> Completed() => _scene.Last is { } look
+        && await _scene.Texts(look.Dialect.CompletedText, CancellationToken.None).ConfigureAwait(false) is [var text]
+        && text.Split(' ', 2) is [var waiting, var position]
+            ? (long)GtidText.NumberOf(position) - long.Parse(waiting, CultureInfo.InvariantCulture) : null;
 }

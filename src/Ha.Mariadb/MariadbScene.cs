@@ -27,6 +27,7 @@ internal sealed class MariadbScene : IDisposable
         (Account, Facts, Time, Log) = (account, facts, time, log);
         Process = new ServerProcess(settings.Data, account, MariadbPrograms.ProcessNames);
         Promise = new StandbyPromise(time);
+        Lineage = new LineageWords(this);
         Take(settings);
         _lookedAt = time.GetTimestamp();
     }
@@ -46,6 +47,8 @@ internal sealed class MariadbScene : IDisposable
     public MariadbPrograms Programs { get; private set; }
 
     public ServerProcess Process { get; }
+
+    public LineageWords Lineage { get; }
 
     /// <summary>Given when this replica lets go of its primary for somebody else's promotion.</summary>
     public StandbyPromise Promise { get; }
@@ -98,14 +101,14 @@ internal sealed class MariadbScene : IDisposable
         return look;
     }
 
-    /// <summary>Does something.</summary>
+    /// <summary>Does something, in the words of the server that runs.</summary>
     /// <returns>Empty, or why it was not done; after the time it may still be done.</returns>
-    public async Task<string> Do(string text, TimeSpan timeout, CancellationToken cancel)
+    public async Task<string> Do(Func<ServerDialect, string> text, TimeSpan timeout, CancellationToken cancel)
     {
         var isDone = await With(
             async session =>
             {
-                await session.Do(text, timeout, cancel).ConfigureAwait(false);
+                await session.Do(text(session.Dialect), timeout, cancel).ConfigureAwait(false);
                 return "";
             },
             cancel).ConfigureAwait(false);
@@ -113,7 +116,10 @@ internal sealed class MariadbScene : IDisposable
     }
 
     /// <summary>The same for what takes milliseconds.</summary>
-    public Task<string> Do(string text, CancellationToken cancel) => Do(text, s_quick, cancel);
+    public Task<string> Do(Func<ServerDialect, string> text, CancellationToken cancel) => Do(text, s_quick, cancel);
+
+    /// <summary>The same for what all servers understand.</summary>
+    public Task<string> Do(string text, CancellationToken cancel) => Do(_ => text, cancel);
 
     /// <summary>Asks for one text; null where the server does not say.</summary>
     public Task<string?> Text(string text, TimeSpan timeout, CancellationToken cancel) =>
@@ -125,16 +131,22 @@ internal sealed class MariadbScene : IDisposable
 
     /// <summary>Closes the connections of all clients: of this agent, and of replicas, none. A replica that is just
     /// saying where it wants to begin would connect again, and begin anywhere.</summary>
-    public async Task SendClientsAway(CancellationToken cancel)
+    /// <returns>False where one may be left.</returns>
+    public async Task<bool> SendClientsAway(CancellationToken cancel, uint spared = 0)
     {
-        foreach (var id in await Texts(
-            "select id from information_schema.processlist where id <> connection_id() and command not in "
-            + "('Binlog Dump', 'Daemon', 'Slave_IO', 'Slave_SQL', 'Slave_worker') and user not in ('system user', 'event_scheduler', "
-            + $"'unauthenticated user', {MariadbSession.Quoted(Settings.ReplicationUser)})",
-            cancel).ConfigureAwait(false) ?? [])
+        var clients = await Texts(
+            $"select id from information_schema.processlist where id not in (connection_id(), {spared}) and command not in "
+            + "('Binlog Dump', 'Binlog Dump GTID', 'Daemon', 'Slave_IO', 'Slave_SQL', 'Slave_worker') and user not in ('system user', "
+            + $"'event_scheduler', 'unauthenticated user', {MariadbSession.Quoted(Settings.ReplicationUser)})",
+            cancel).ConfigureAwait(false);
+        var areGone = clients is not null;
+        foreach (var id in clients ?? [])
         {
-            await Do($"kill connection {id}", cancel).ConfigureAwait(false);
+            areGone &= (await Do($"kill connection {id}", cancel).ConfigureAwait(false)).Length == 0
+                || await Texts($"select id from information_schema.processlist where id = {id}", cancel).ConfigureAwait(false) is [];
         }
+
+        return areGone;
     }
 
     /// <summary>The server is gone, or another will come: what it said counts no more.</summary>
@@ -174,6 +186,12 @@ internal sealed class MariadbScene : IDisposable
             return null;
         }
 
+        if (Lineage.Errant(look) is { Length: > 0 } errant)
+        {
+            Refusal = errant;
+            return null;
+        }
+
         return new DataReport(
             self, identity, new WalPosition(mark?.Era ?? 0, look.Number),
                 IsAtRest: look is { IsReadOnly: true, IsWaiting: false });
@@ -190,7 +208,7 @@ internal sealed class MariadbScene : IDisposable
         }
 
         Promise.Give(Era);
-        return (await Do("set global rpl_semi_sync_slave_enabled = 0", cancel).ConfigureAwait(false)).Length == 0
+        return (await Do(sql => $"set global {sql.Acknowledging} = 0", cancel).ConfigureAwait(false)).Length == 0
             && (await StopReceiving(cancel).ConfigureAwait(false)).Length == 0;
     }
 
@@ -199,10 +217,35 @@ internal sealed class MariadbScene : IDisposable
     /// <returns>Empty, or why it may still receive.</returns>
     public async Task<string> StopReceiving(CancellationToken cancel)
     {
-        var stopping = Do("stop slave io_thread", cancel);
+        var stopping = Do(sql => $"stop {sql.Replica} io_thread", cancel);
         while (await IsSlow(stopping).ConfigureAwait(false) && IPAddress.TryParse(Last?.Source?.Host, out var primary))
         {
             ServerConnections.Cut(Process.Id, new IPEndPoint(primary, Settings.Port));
+        }
+
+        return await stopping.ConfigureAwait(false);
+    }
+
+    /// <summary>Ends the threads that apply: after <see cref="Apply"/>, since what is left is thrown away.</summary>
+    /// <returns>Empty, or why they may still run.</returns>
+    public async Task<string> StopApplying(CancellationToken cancel)
+    {
+        var stopping = Do(sql => $"stop {sql.Replica}", cancel);
+        while (Last?.Dialect.LingeringText is { } text && await IsSlow(stopping).ConfigureAwait(false))
+        {
+            try
+            {
+                // With one of them all give up, and take back the half: nobody was told of that.
+                using var side = await MariadbSession.Open(Settings, Account).ConfigureAwait(false);
+                if (await side.Texts(text, cancel).ConfigureAwait(false) is [var id, ..])
+                {
+                    await side.Do($"kill connection {id}", s_quick, cancel).ConfigureAwait(false);
+                }
+            }
+            catch (Exception e) when (IsExpected(e))
+            {
+                // It has ended by itself, or the statement will say why not.
+            }
         }
 
         return await stopping.ConfigureAwait(false);
@@ -218,7 +261,7 @@ internal sealed class MariadbScene : IDisposable
         }
 
         if (look.Source is not { Received.Length: > 0 } source
-            || GtidText.NumberOf(source.Received) <= GtidText.NumberOf(look.Applied))
+            || GtidText.NumberOf(GtidText.Both(source.Received, look.Applied)) <= GtidText.NumberOf(look.Applied))
         {
             return "";
         }
@@ -230,7 +273,7 @@ internal sealed class MariadbScene : IDisposable
 
         var text = string.Create(
             CultureInfo.InvariantCulture,
-            $"select master_gtid_wait({MariadbSession.Quoted(GtidText.Own(source.Received))}, {limit.TotalSeconds})");
+            $"select {look.Dialect.WaitFunction}({MariadbSession.Quoted(GtidText.Own(source.Received))}, {limit.TotalSeconds})");
         return await Text(text, limit + s_quick, cancel).ConfigureAwait(false) switch
         {
             "0" => "",

@@ -10,15 +10,17 @@ namespace Ha.Resources.Mariadb;
 /// its replica is acknowledged by that.</remarks>
 internal sealed class MariadbSession : IDisposable
 {
-    // No "show status": that stands still while a commit waits for a replica.
-    private const string LookText =
-        "select @@global.read_only, @@global.gtid_binlog_pos, @@global.gtid_slave_pos, @@global.rpl_semi_sync_slave_enabled, "
-        + "@@global.rpl_semi_sync_master_enabled, @@global.pid_file; show slave status";
-
     private readonly MySqlConnection _connection;
     private readonly SemaphoreSlim _turn = new(1, 1);
 
-    private MariadbSession(MySqlConnection connection) => _connection = connection;
+    private MariadbSession(MySqlConnection connection, ServerDialect dialect) =>
+        (_connection, Dialect, Id) = (connection, dialect, (uint)connection.ServerThread);
+
+    /// <summary>What the server speaks.</summary>
+    public ServerDialect Dialect { get; }
+
+    /// <summary>The connection's number at the server.</summary>
+    public uint Id { get; }
 
     /// <summary>Connects by the local socket, as the server's own account: the server knows it by that.</summary>
     /// <exception cref="MySqlException">The server does not let us in, or is not ready.</exception>
@@ -39,10 +41,10 @@ internal sealed class MariadbSession : IDisposable
         }.ConnectionString);
         connection.Open();
 
-        // Texts are quoted in one way alone.
-        using var command = new MySqlCommand("set session sql_mode = '', session wait_timeout = 31536000", connection);
-        command.ExecuteNonQuery();
-        return new MariadbSession(connection);
+        // Texts are quoted in one way alone. The version that a server greets with is whatever it was set to.
+        using var command = new MySqlCommand(
+            "set session sql_mode = '', session wait_timeout = 31536000; select 'mysql' /*M! = 'mariadb' */", connection);
+        return new MariadbSession(connection, command.ExecuteScalar() is "mysql" ? ServerDialect.Mysql : ServerDialect.Mariadb);
     });
 
     /// <summary>The server lets this connection go on: what it refused was one statement.</summary>
@@ -52,15 +54,19 @@ internal sealed class MariadbSession : IDisposable
     public async Task<MariadbLook> Look(CancellationToken cancel)
     {
         using var turn = await Turn(cancel).ConfigureAwait(false);
-        await using var command = new MySqlCommand(LookText, _connection);
+        await using var command = new MySqlCommand(Dialect.LookText, _connection);
         await using var reader = await command.ExecuteReaderAsync(CancellationToken.None).ConfigureAwait(false);
-        await reader.ReadAsync(CancellationToken.None).ConfigureAwait(false);
-        var own = Enumerable.Range(0, 6).Select(index => TextOf(reader, index)).ToList();
-        await reader.NextResultAsync(CancellationToken.None).ConfigureAwait(false);
-        var source = await reader.ReadAsync(CancellationToken.None).ConfigureAwait(false) ? SourceOf(reader) : null;
-        return new MariadbLook(
-            IsOn(own[0]), own[1], own[2], IsOn(own[3]), IsOn(own[4]), source,
-            own[5].EndsWith(MariadbPrograms.NumberFile, StringComparison.Ordinal));
+        var said = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+        do
+        {
+            var hasRow = await reader.ReadAsync(CancellationToken.None).ConfigureAwait(false);
+            for (var index = 0; hasRow && index < reader.FieldCount; index++)
+            {
+                said[reader.GetName(index)] = TextOf(reader, index);
+            }
+        }
+        while (await reader.NextResultAsync(CancellationToken.None).ConfigureAwait(false));
+        return Dialect.LookOf(said);
     }
 
     /// <summary>Asks for one text; empty for null.</summary>
@@ -116,18 +122,6 @@ internal sealed class MariadbSession : IDisposable
         await _turn.WaitAsync(cancel).ConfigureAwait(false);
         return new Release(_turn);
     }
-
-    private static SourceLook SourceOf(DbDataReader reader)
-    {
-        string Value(string name) => TextOf(reader, reader.GetOrdinal(name));
-        (int, string) Error(string kind) => (
-            int.Parse(Value($"Last_{kind}_Errno"), CultureInfo.InvariantCulture), SafeText.Of(Value($"Last_{kind}_Error")));
-        return new SourceLook(
-            Value("Master_Host"), Value("Slave_IO_Running"), Value("Slave_SQL_Running"), Value("Gtid_IO_Pos"), Error("IO"),
-            Error("SQL"));
-    }
-
-    private static bool IsOn(string value) => value is not ("0" or "OFF" or "False");
 
     private static string TextOf(DbDataReader reader, int index) =>
         reader.IsDBNull(index) ? "" : Convert.ToString(reader.GetValue(index), CultureInfo.InvariantCulture) ?? "";

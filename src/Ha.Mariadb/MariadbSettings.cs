@@ -10,7 +10,7 @@ public sealed record MariadbSettings
     public static readonly AgentMetadata Metadata = new()
     {
         Agent = new AgentName("ha", null, "mariadb"),
-        Meaning = "MariaDB with semi-synchronous replication, as a promotable clone",
+        Meaning = "MariaDB or MySQL with semi-synchronous replication, as a promotable clone",
         Parameters =
         [
             new AgentParameter { Name = "datadir", Default = "/var/lib/mysql", IsUnique = true, Meaning = "The data folder" },

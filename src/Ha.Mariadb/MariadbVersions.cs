@@ -17,7 +17,7 @@ public static partial class MariadbVersions
     /// <summary>Version in what a program says of itself, such as "mariadbd  Ver 10.11.18-MariaDB-0+deb12u1 for ...";
     /// null where there is none.</summary>
     public static Version? Of(string said) =>
-        Number().Match(said) is { Success: true } match ? Version.Parse(match.Value) : null;
+        Number().Match(said.Split(" Ver ")[^1]) is { Success: true } match ? Version.Parse(match.Value) : null;
 
     /// <summary>Why a server of this version cannot be used; empty where it can.</summary>
     public static string Refusal(Version version) => version >= s_allMended || Array.Exists(

@@ -94,7 +94,8 @@ internal sealed class PipedProgram : IDisposable
     {
         var lines = _said.ToString().Split(
             '\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        return lines.LastOrDefault(line => line.Contains("error", StringComparison.OrdinalIgnoreCase))
+        return lines.LastOrDefault(line => line.Contains("error", StringComparison.OrdinalIgnoreCase)
+                && !line.EndsWith("Aborting", StringComparison.Ordinal))
             ?? lines.LastOrDefault() ?? $"exit code {_process.ExitCode}";
     }
 

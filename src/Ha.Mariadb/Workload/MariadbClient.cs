@@ -13,6 +13,10 @@ namespace Ha.Resources.Mariadb.Workload;
 /// <param name="began">When the run began, by that clock.</param>
 internal sealed class MariadbClient(WorkloadPlan plan, WorkloadKnock knock, TimeProvider time, long began) : IDisposable
 {
+    // MariaDB alone reads what is in the first kind of comment, MySQL alone what is in the second.
+    private const string Position = "/*M! @@global.gtid_binlog_pos */ /*!80000 @@global.gtid_executed */";
+    private const string Written = "/*M! @@last_gtid */ /*!80000 @@global.gtid_executed */";
+
     private MySqlConnection? _connection;
 
     /// <summary>Appends rows until it is cancelled; a number is tried until it is acknowledged.</summary>
@@ -24,7 +28,7 @@ internal sealed class MariadbClient(WorkloadPlan plan, WorkloadKnock knock, Time
             var text = string.Create(
                 CultureInfo.InvariantCulture,
                 $"insert ignore into {MariadbWorkload.TableOf(plan)} values ({writer}, {number}, @@server_id); ")
-                + "select row_count(), @@server_id, if(row_count() > 0, @@last_gtid, @@global.gtid_binlog_pos)";
+                + $"select row_count(), @@server_id, if(row_count() > 0, {Written}, {Position})";
             var beganAt = Now;
             var (outcome, rows, error) = await Ask(text, cancel).ConfigureAwait(false);
             var answer = rows is [[var made, var server, var gtid], ..]
@@ -45,7 +49,7 @@ internal sealed class MariadbClient(WorkloadPlan plan, WorkloadKnock knock, Time
     public async Task<List<ServerRead>> Read(CancellationToken cancel)
     {
         var reads = new List<ServerRead>();
-        var text = $"select @@server_id, @@global.gtid_binlog_pos; "
+        var text = $"select @@server_id, {Position}; "
             + $"select writer, max(number) from {MariadbWorkload.TableOf(plan)} where writer > 0 group by writer";
         while (!cancel.IsCancellationRequested)
         {

@@ -5,7 +5,7 @@ using MySqlConnector;
 
 namespace Ha.Resources.Mariadb.Workload;
 
-/// <summary>A run against MariaDB: makes the table, runs the clients, reads what is there.</summary>
+/// <summary>A run against MariaDB or MySQL: makes the table, runs the clients, reads what is there.</summary>
 public static class MariadbWorkload
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);

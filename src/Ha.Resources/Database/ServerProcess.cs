@@ -384,7 +384,8 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
         }
     }
 
-    private static string TitleOf(int id)
+    /// <summary>A process's command line; empty where it is gone.</summary>
+    public static string TitleOf(int id)
     {
         try
         {

@@ -130,12 +130,12 @@ public sealed class MariadbDecisionTests
     public void The_promise_does_not_rest_on_the_configuration()
     {
         var settings = MariadbSettings.Read(ValueMap<string>.Of([new("config", "/etc/my.cnf")])).Settings!;
-        var plain = MariadbPrograms.Arguments(settings, 1, isWhole: true, ["--slave_parallel_threads=2", "--log_bin=/logs/bin"]);
+        var plain = MariadbPrograms.Arguments(ServerDialect.Mariadb, settings, 1, isWhole: true, ["--slave_parallel_threads=2", "--log_bin=/logs/bin"]);
         Assert.Equal("--defaults-file=/etc/my.cnf", plain[0]);
         Assert.Contains("--slave-parallel-threads=4", plain);
         Assert.Contains("--init-rpl-role=MASTER", plain);
         Assert.DoesNotContain(plain, word => word.StartsWith("--log-bin", StringComparison.Ordinal));
-        var follower = MariadbPrograms.Arguments(settings, 2, isWhole: false, ["--slave-parallel-threads=16"]);
+        var follower = MariadbPrograms.Arguments(ServerDialect.Mariadb, settings, 2, isWhole: false, ["--slave-parallel-threads=16"]);
         Assert.Contains("--slave-parallel-threads=16", follower);
         Assert.Contains("--init-rpl-role=SLAVE", follower);
         Assert.Contains("--log-bin=ha-bin", follower);

@@ -19,8 +19,10 @@ internal sealed class MariadbFarm : IDisposable
     private readonly List<string> _log = [];
     private readonly string _folder = Directory.CreateTempSubdirectory("ha-mariadb").FullName;
     private readonly int _port;
+    private readonly string? _mysql;
 
-    private MariadbFarm(int port, string[] nodes) => (_port, Cluster) = (port, new MemoryCluster(nodes));
+    private MariadbFarm(string? mysql, int port, string[] nodes) =>
+        (_mysql, _port, Cluster) = (mysql, port, new MemoryCluster(nodes));
 
     public MemoryCluster Cluster { get; }
 
@@ -43,18 +45,28 @@ internal sealed class MariadbFarm : IDisposable
     }
 
     /// <summary>A farm: the first node has data as a package makes it, the others have none, and are copied.</summary>
-    public static async Task<MariadbFarm> Make(int port, params string[] nodes)
+    public static Task<MariadbFarm> Make(int port, params string[] nodes) => Make(null, port, nodes);
+
+    /// <summary>The same with this program of MySQL; null for MariaDB.</summary>
+    public static async Task<MariadbFarm> Make(string? mysql, int port, params string[] nodes)
     {
-        var farm = new MariadbFarm(port, nodes);
+        var farm = new MariadbFarm(mysql, port, nodes);
         File.SetUnixFileMode(farm._folder, (UnixFileMode)0b111_101_101);
         await Say("/bin/chown", User, farm._folder);
         foreach (var node in nodes)
         {
             await File.WriteAllTextAsync(
                 farm.ConfigOf(node),
-                $"[mariadbd]\nbind-address={farm.Cluster.Of(node).AddressOf(node)}\nskip-name-resolve\ninnodb_buffer_pool_size=16M\n"
-                + "innodb_log_file_size=8M\ninnodb_flush_method=nosync\nperformance_schema=0\nloose-innodb_fast_shutdown=1\n");
+                $"[mysqld]\nbind-address={farm.Cluster.Of(node).AddressOf(node)}\nskip-name-resolve\ninnodb_buffer_pool_size=16M\n"
+                + "innodb_log_file_size=8M\ninnodb_flush_method=nosync\nperformance_schema=0\nloose-innodb_fast_shutdown=1\n"
+                + (mysql is null ? "" : $"loose-mysqlx=0\nlog_bin={farm.DataOf(node)}-bin.log\n"));
             farm.Begin(node);
+        }
+
+        if (mysql is not null)
+        {
+            await Say(mysql, $"--defaults-file={farm.ConfigOf(nodes[0])}", $"--user={User}", $"--datadir={farm.DataOf(nodes[0])}", "--initialize-insecure");
+            return farm;
         }
 
         await Say(
@@ -97,7 +109,7 @@ internal sealed class MariadbFarm : IDisposable
                 [
                     new("datadir", DataOf(node)), new("config", ConfigOf(node)), new("socket", Path.Combine(_folder, node + ".sock")),
                     new("port", _port.ToString(CultureInfo.InvariantCulture)), new("replication_password", "it's \\ secret"),
-                    new("copy_port", (_port + 1).ToString(CultureInfo.InvariantCulture)),
+                    new("binary", _mysql ?? ""), new("copy_port", (_port + 1).ToString(CultureInfo.InvariantCulture)),
                 ]),
             },
             default);
@@ -122,10 +134,10 @@ internal sealed class MariadbFarm : IDisposable
     }
 
     /// <summary>Asks a node's server, as an application would.</summary>
-    public async Task<string> Ask(string node, string text, string user = "app")
+    public async Task<string> Ask(string node, string text, string user = "app", int seconds = 10)
     {
         await using var connection = new MySqlConnection(
-            $"Server={Cluster.Of(node).AddressOf(node)};Port={_port};User ID={user};Pooling=false;Connection Timeout=5;Default Command Timeout=10;"
+            $"Server={Cluster.Of(node).AddressOf(node)};Port={_port};User ID={user};Pooling=false;Connection Timeout=5;Default Command Timeout={seconds};"
             + "Cancellation Timeout=-1;SSL Mode=None");
         await connection.OpenAsync();
         await using var command = new MySqlCommand(text, connection);
@@ -151,7 +163,7 @@ internal sealed class MariadbFarm : IDisposable
         MariadbSettings.Read(ValueMap<string>.Of([new("socket", Path.Combine(_folder, node + ".sock"))])).Settings!,
         ServerAccount.Find(User).Account!);
 
-    /// <summary>Waits for a state of the farm, at most half a minute.</summary>
+    /// <summary>Waits for a state of the farm, at most half a minute; MySQL's copies may take two.</summary>
     public async Task Until(string what, Func<Task<bool>> holds)
     {
         var (began, last) = (Stopwatch.GetTimestamp(), "");
@@ -169,7 +181,7 @@ internal sealed class MariadbFarm : IDisposable
                 last = e.Message;
             }
 
-            Assert.True(Stopwatch.GetElapsedTime(began) < TimeSpan.FromSeconds(30), $"waited for {what}: {last}\n{Record?.Text}\n{Log}");
+            Assert.True(Stopwatch.GetElapsedTime(began) < TimeSpan.FromSeconds(_mysql is null ? 30 : 120), $"waited for {what}: {last}\n{Record?.Text}\n{Log}");
             await Cluster.Of("n1").NextChange(default).WaitAsync(TimeSpan.FromMilliseconds(20)).ContinueWith(_ => { }, TaskScheduler.Default);
         }
     }

@@ -1,0 +1,121 @@
+using System.Globalization;
+using Ha.InformationBase;
+
+namespace Ha.Resources.Mariadb;
+
+/// <summary>Transactions as MySQL names them: for each server that wrote some, and each tag, ranges of
+/// numbers.</summary>
+public sealed record GtidSet
+{
+    /// <summary>No transaction.</summary>
+    public static readonly GtidSet Empty = new(Enumerable.Empty<Stretch>());
+
+    // The highest number that a server gives.
+    private const long Highest = long.MaxValue - 1;
+
+    // In order; no two of them touch.
+    private readonly ValueList<Stretch> _stretches;
+
+    private GtidSet(IEnumerable<Stretch> stretches)
+    {
+        var joined = new List<Stretch>();
+        foreach (var next in stretches.OrderBy(one => one.Writer, StringComparer.Ordinal).ThenBy(one => one.First))
+        {
+            if (joined is [.., var last] && last.Writer == next.Writer && next.First <= last.Last + 1)
+            {
+                joined[^1] = last with { Last = Math.Max(last.Last, next.Last) };
+            }
+            else
+            {
+                joined.Add(next);
+            }
+        }
+
+        _stretches = joined.ToValueList();
+    }
+
+    /// <summary>It has no transaction.</summary>
+    public bool IsEmpty => _stretches.IsEmpty;
+
+    /// <summary>How many it has.</summary>
+    public ulong Count => _stretches.Aggregate(0UL, (sum, one) => sum + (ulong)(one.Last - one.First + 1));
+
+    /// <summary>As the server reads it, without blanks: "3e11fa47-71ca-11e1-9e33-c80aa9429562:1-5:7".</summary>
+    public string Text => string.Join(',', _stretches.GroupBy(one => one.Writer, StringComparer.Ordinal)
+        .Select(group => group.Key + string.Concat(group.Select(one => one.First == one.Last
+            ? string.Create(CultureInfo.InvariantCulture, $":{one.First}")
+            : string.Create(CultureInfo.InvariantCulture, $":{one.First}-{one.Last}")))));
+
+    /// <summary>All that a server has written or ever will, without a tag.</summary>
+    public static GtidSet AllOf(Guid server) => new([new Stretch(server.ToString(), 1, Highest)]);
+
+    /// <summary>Reads a set, also one of gtid_owned, which has "#thread" after each number; null for anything
+    /// else.</summary>
+    public static GtidSet? Parse(string text)
+    {
+        var stretches = new List<Stretch>();
+        foreach (var part in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
+        {
+            var words = part.Split(':');
+            if (words.Length < 2 || !Guid.TryParseExact(words[0], "D", out var server))
+            {
+                return null;
+            }
+
+            var writer = server.ToString();
+            foreach (var word in words.Skip(1))
+            {
+                var ends = word.Split('#')[0].Split('-', 2);
+                if (IsTag(word))
+                {
+                    writer = $"{server}:{word}";
+                }
+                else if (NumberOf(ends[0]) is { } first && NumberOf(ends[^1]) is { } last && first <= last)
+                {
+                    stretches.Add(new Stretch(writer, first, last));
+                }
+                else
+                {
+                    return null;
+                }
+            }
+        }
+
+        return new GtidSet(stretches);
+    }
+
+    /// <summary>What is in either.</summary>
+    public GtidSet With(GtidSet other) => new(_stretches.Concat(other._stretches));
+
+    /// <summary>What is in this one alone.</summary>
+    public GtidSet Without(GtidSet other) => new(_stretches.SelectMany(other.Outside));
+
+    private IEnumerable<Stretch> Outside(Stretch whole)
+    {
+        var next = whole.First;
+        foreach (var own in _stretches.Where(
+            one => one.Writer == whole.Writer && one.Last >= whole.First && one.First <= whole.Last))
+        {
+            if (own.First > next)
+            {
+                yield return whole with { First = next, Last = own.First - 1 };
+            }
+
+            next = own.Last + 1;
+        }
+
+        if (next <= whole.Last)
+        {
+            yield return whole with { First = next };
+        }
+    }
+
+    private static bool IsTag(string word) => word.Length > 0 && !char.IsAsciiDigit(word[0])
+        && word.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '_');
+
+    private static long? NumberOf(string text) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            && number is >= 1 and <= Highest ? number : null;
+
+    private sealed record Stretch(string Writer, long First, long Last);
+}

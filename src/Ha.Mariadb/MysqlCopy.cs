@@ -1,0 +1,191 @@
+using Ha.Resources.Database;
+using MySqlConnector;
+using static Ha.Resources.Mariadb.MariadbSession;
+
+namespace Ha.Resources.Mariadb;
+
+/// <summary>Fresh copies by MySQL's clone plugin. Only a running server can take one: so an empty one, the seed, is
+/// made beside the data, without a network port. The data stays as it is until the copy is whole.</summary>
+internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
+{
+    private const string Threads = "select id from information_schema.processlist where";
+
+    // A primary gives one copy at a time.
+    private const int TooManyCopies = 3634;
+
+    private static readonly TimeSpan s_seedTimeout = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan s_copyTimeout = TimeSpan.FromHours(48);
+    private static readonly TimeSpan s_endTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_sealTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_lookInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_busyInterval = TimeSpan.FromSeconds(1);
+
+    // The thread of the copy for which the primary is read-only.
+    private string? _heldFor;
+
+    /// <inheritdoc/>
+    public bool IsHoldingWrites => _heldFor is not null;
+
+    /// <summary>A copy does not end while a commit waits for a replica, and without the copy there may never be a
+    /// replica: the primary then takes no writes until it is made. Where there are replicas nobody waits so.</summary>
+    public async Task Give(CancellationToken cancel)
+    {
+        if (await scene.Texts($"{Threads} command = 'clone' order by id", cancel).ConfigureAwait(false) is not { } copies)
+        {
+            return;
+        }
+
+        if (_heldFor is { } held && !copies.Contains(held))
+        {
+            var error = await scene.Do(sql => $"set global {sql.Waiting} = 1; set global read_only = 0", cancel).ConfigureAwait(false);
+            _heldFor = error.Length == 0 ? null : held;
+        }
+        else if (copies is [var copy, ..] && await scene.Texts(
+            $"{Threads} state like 'Waiting for semi-sync ACK%' and time >= 2 and not exists ({Threads} command like 'Binlog Dump%')",
+            cancel).ConfigureAwait(false) is { Count: > 0 })
+        {
+            scene.Log("sends away clients whose commits no replica can have yet: the first copy could not be made otherwise");
+            _heldFor = copy;
+            await FreeWaiting(cancel).ConfigureAwait(false);
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task<(string Position, string Error)> Fetch(SyncRecord record, string fresh, CancellationToken cancel)
+    {
+        var folder = scene.Folder.SeedFolder;
+        var seed = scene.Settings with { Data = folder, Socket = $"{folder}/socket" };
+        string[] words =
+        [
+            scene.Programs.Server!, .. MariadbPrograms.ConfigFile(seed), $"--datadir={folder}", $"--socket={seed.Socket}",
+            $"--pid-file={folder}/pid", "--skip-networking", "--loose-mysqlx=0", "--skip-log-bin", "--relay-log=relay",
+            "--skip-log-error", "--read-only=0", "--super-read-only=0", "--innodb-buffer-pool-size=64M",
+            "--loose-innodb-redo-log-capacity=8M", "--innodb-flush-log-at-trx-commit=0", "--innodb-doublewrite=0",
+            "--auto-generate-certs=0", "--sha256-password-auto-generate-rsa-keys=0", "--caching-sha2-password-auto-generate-rsa-keys=0",
+        ];
+        try
+        {
+            // The plugin makes the copy's folder itself.
+            await RemoveSeed().ConfigureAwait(false);
+            scene.Account.Files(() => FolderPlace.Delete(fresh));
+            scene.Account.MakeFolder(folder, (UnixFileMode)0b111_000_000);
+            using var making = PipedProgram.Start(scene.Account, [.. words, "--initialize-insecure", "--init-file=/dev/null"]);
+            if (await making.End(cancel).WaitAsync(s_seedTimeout, cancel).ConfigureAwait(false) is { Length: > 0 } why)
+            {
+                return ("", $"no server can be made that takes the copy: {why}");
+            }
+
+            using var server = PipedProgram.Start(scene.Account, [.. words, MysqlDialect.Plugins, "--init-file=/dev/null"]);
+            using var session = await Meet(seed with { User = "root" }, server.End(cancel), cancel).ConfigureAwait(false);
+            return ("", await Clone(session, record, fresh, cancel).ConfigureAwait(false));
+        }
+        finally
+        {
+            await RemoveSeed().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>InnoDB would take the files of half a copy for its own; and a log that is kept outside of the data
+    /// folder would give a fresh copy the transactions of the data before it.</summary>
+    public async Task ClearUp(CancellationToken cancel)
+    {
+        await RemoveSeed().ConfigureAwait(false);
+        scene.Account.Files(() => FolderPlace.Delete(Path.Combine(scene.Settings.Data, MariadbFolder.Fresh)));
+        if (scene.Folder.Mark?.Run != DataMark.Copy)
+        {
+            return;
+        }
+
+        var configured = await scene.Programs.Configured(cancel).ConfigureAwait(false);
+        var named = MariadbPrograms.ValueOf(configured, "log-bin-index") is { Length: > 0 } own
+            ? Path.HasExtension(own) ? own : own + ".index"
+            : Path.ChangeExtension(MariadbPrograms.ValueOf(configured, "log-bin") ?? "", ".index");
+        var index = Path.Combine(scene.Settings.Data, named);
+        scene.Account.Files(() =>
+        {
+            foreach (var name in File.Exists(index) ? File.ReadAllLines(index).Append(index) : [])
+            {
+                File.Delete(Path.Combine(scene.Settings.Data, name));
+            }
+        });
+    }
+
+    // A commit goes on waiting when its connection is killed; only an end of all waiting frees it. Nobody hears of a
+    // commit then: no write can begin while the seal waits for its lock, and who began one before was sent away.
+    private async Task FreeWaiting(CancellationToken cancel)
+    {
+        using var side = await Open(scene.Settings, scene.Account).ConfigureAwait(false);
+        var sealing = side.Do(side.Dialect.Seal, s_sealTimeout, cancel);
+        var isQueued = $"{Threads} id = {side.Id} and state in ('Waiting for global read lock', 'Waiting for commit lock')";
+        while (!sealing.IsCompleted && await scene.Texts(isQueued, cancel).ConfigureAwait(false) is not [_])
+        {
+            await Task.WhenAny(sealing, Task.Delay(s_lookInterval, scene.Time, cancel)).ConfigureAwait(false);
+        }
+
+        if (await scene.SendClientsAway(cancel, spared: side.Id).ConfigureAwait(false) && !sealing.IsCompleted
+            && await scene.Do(
+                sql => $"set global {sql.Waiting} = 0; {sql.Seal}; set global {sql.Waiting} = 1", s_endTimeout, cancel)
+                .ConfigureAwait(false) is { Length: > 0 } error)
+        {
+            scene.Log($"the server may acknowledge without a copy, and is killed: {error}");
+            await scene.End(isClean: false, s_endTimeout).ConfigureAwait(false);
+        }
+
+        await sealing.ConfigureAwait(false);
+    }
+
+    private async Task<MariadbSession> Meet(MariadbSettings seed, Task<string> ended, CancellationToken cancel)
+    {
+        for (var began = scene.Time.GetTimestamp(); !ended.IsCompleted;)
+        {
+            try
+            {
+                return await Open(seed, scene.Account).ConfigureAwait(false);
+            }
+            catch (MySqlException) when (scene.Time.GetElapsedTime(began) < s_seedTimeout)
+            {
+                await Task.Delay(s_lookInterval, scene.Time, cancel).ConfigureAwait(false);
+            }
+        }
+
+        throw new IOException($"the server that was to take it ended: {await ended.ConfigureAwait(false)}");
+    }
+
+    private async Task<string> Clone(MariadbSession seed, SyncRecord record, string fresh, CancellationToken cancel)
+    {
+        var (settings, facts) = (scene.Settings, scene.Facts);
+        var host = facts.Cluster.AddressOf(record.Primary);
+        var text = $"set global clone_valid_donor_list = {Quoted($"{host}:{settings.Port}")}; "
+            + $"clone instance from {Quoted(settings.ReplicationUser)}@{Quoted(host)}:{settings.Port} "
+            + $"identified by {Quoted(settings.ReplicationPassword ?? "")} data directory = {Quoted(fresh)} require ssl";
+        var cloning = seed.Do(text, s_copyTimeout, cancel);
+
+        // The plugin would wait minutes for a primary that is gone.
+        while (facts.Record?.Reached.Timeline == record.Reached.Timeline && facts.PrimaryAt(record.Primary) is not null)
+        {
+            await Task.Delay(s_lookInterval, scene.Time, cancel).ConfigureAwait(false);
+            if (cloning.Exception?.InnerException is MySqlException refused
+                && (refused.Number == TooManyCopies || refused.Message.Contains($" {TooManyCopies} ", StringComparison.Ordinal)))
+            {
+                await Task.Delay(s_busyInterval, scene.Time, cancel).ConfigureAwait(false);
+                scene.Account.Files(() => FolderPlace.Delete(fresh));
+                cloning = seed.Do(text, s_copyTimeout, cancel);
+            }
+            else if (cloning.IsCompleted)
+            {
+                await cloning.ConfigureAwait(false);
+                return "";
+            }
+        }
+
+        return $"{record.Primary} ceased to be primary while it was copied";
+    }
+
+    // Also one that a program before this one began.
+    private async Task RemoveSeed()
+    {
+        using var process = new ServerProcess(scene.Folder.SeedFolder, scene.Account, MariadbPrograms.ProcessNames);
+        await process.KillAll(scene.Time, s_endTimeout).ConfigureAwait(false);
+        scene.Account.Files(() => FolderPlace.Delete(scene.Folder.SeedFolder));
+    }
+}

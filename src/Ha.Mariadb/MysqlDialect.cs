@@ -1,0 +1,104 @@
+using static Ha.Resources.Mariadb.MariadbPrograms;
+using static Ha.Resources.Mariadb.MariadbSession;
+
+namespace Ha.Resources.Mariadb;
+
+/// <summary>MySQL, 8.0.26 to 8.4.</summary>
+internal sealed class MysqlDialect : ServerDialect
+{
+    /// <summary>The plugins that the agent needs; a server that takes a copy must have them, too.</summary>
+    public const string Plugins = "--plugin-load-add=auth_socket.so;mysql_clone.so;semisync_source.so;semisync_replica.so";
+
+    // "change replication source" takes no more.
+    private const int MostPasswordBytes = 32;
+
+    // The first with the words source and replica in all names, and the first of a series that has other options.
+    private static readonly Version s_oldest = new(8, 0, 26);
+    private static readonly Version s_tooNew = new(9, 0);
+
+    // A copy has all these files in one folder.
+    private static readonly string[] s_otherFolders =
+        ["innodb-data-home-dir", "innodb-log-group-home-dir", "innodb-undo-directory", "innodb-directories"];
+
+    public override string Replica => "replica";
+
+    public override string Acknowledging => "rpl_semi_sync_replica_enabled";
+
+    public override string Waiting => "rpl_semi_sync_source_enabled";
+
+    public override string Seal => "set global super_read_only = 1";
+
+    // In this order no transaction is missed, and none seems errant: it is received, then owned, then executed.
+    public override string LookText =>
+        "select @@global.gtid_owned owned; select @@global.read_only closed, @@global.super_read_only sealed, "
+        + $"@@global.gtid_executed executed, @@global.{Acknowledging} acknowledging, @@global.{Waiting} waiting, "
+        + "@@global.pid_file pid, @@global.server_uuid uuid; show replica status";
+
+    public override string CompletedText => "select concat('0 ', @@global.gtid_executed)";
+
+    public override string LingeringText =>
+        "select id from information_schema.processlist where user = 'system user' and state = 'Waiting for an event from Coordinator'";
+
+    public override string WaitFunction => "wait_for_executed_gtid_set";
+
+    public override MariadbLook LookOf(IReadOnlyDictionary<string, string> said)
+    {
+        GtidSet Set(string name) => GtidSet.Parse(said.GetValueOrDefault(name, ""))
+            ?? throw new InvalidOperationException($"'{SafeText.Of(said[name])}' is no set of transactions");
+        var (executed, received, isWaiting) = (Set("executed"), Set("Retrieved_Gtid_Set"), IsOn(said["waiting"]));
+
+        // What waits for a replica is in the log, and may be acknowledged already, before it counts as executed.
+        var logged = isWaiting ? executed.With(Set("owned")) : executed;
+        return new MariadbLook(
+            this, IsOn(said["closed"]), IsOn(said["sealed"]), logged.Text, executed.Text, IsOn(said["acknowledging"]), isWaiting,
+            !said.TryGetValue("Source_Host", out var host) ? null : new SourceLook(
+                host, said["Replica_IO_Running"], said["Replica_SQL_Running"], received.Text, ErrorOf(said, "IO"), ErrorOf(said, "SQL")),
+            said["pid"].EndsWith(NumberFile, StringComparison.Ordinal), new GtidLook(Guid.Parse(said["uuid"]), logged, received));
+    }
+
+    public override string Follow(MariadbSettings settings, string address, MariadbLook look) =>
+        $"reset replica; change replication source to source_host = {Quoted(address)}, source_port = {settings.Port}, "
+        + $"source_user = {Quoted(settings.ReplicationUser)}, source_password = {Quoted(settings.ReplicationPassword ?? "")}, "
+        + "source_auto_position = 1, source_ssl = 1, source_connect_retry = 1, source_retry_count = 86400, source_heartbeat_period = 2";
+
+    public override string MakeUser(MariadbSettings settings, uint primaryId) =>
+        $"set global super_read_only = 0; {UserText(settings, "replication slave, backup_admin")}; {Seal}";
+
+    // A copy knows its transactions.
+    public override string BeginCopy(string position) => Seal;
+
+    // MariaDB's packages make this user by themselves. Whoever is that account owns the data anyway.
+    public override string FirstStatements(MariadbSettings settings) =>
+        "set session sql_log_bin = 0;\nset global super_read_only = 0;\n"
+        + $"create user if not exists {Quoted(settings.User)}@localhost identified with auth_socket;\n"
+        + $"grant all on *.* to {Quoted(settings.User)}@localhost with grant option;\n{Seal};\n";
+
+    // It keeps all of its log after a crash, whatever it will be: see LineageChecks.
+    public override IEnumerable<string> Options(
+        MariadbSettings settings, bool isWhole, IReadOnlyList<string> configured) =>
+    [
+        Plugins, $"--init-file={settings.Data}/{MariadbFolder.FirstFile}", "--super-read-only=1",
+        // What "set persist" keeps would win over this command line.
+        "--persisted-globals-load=OFF",
+        "--skip-replica-start=1", "--log-replica-updates=1", "--gtid-mode=ON", "--enforce-gtid-consistency=ON",
+        "--binlog-error-action=ABORT_SERVER", "--binlog-order-commits=1", "--relay-log-recovery=1",
+        $"--replica-parallel-workers={ThreadsOf(ValueOf(configured, "replica-parallel-workers"))}",
+        "--replica-parallel-type=LOGICAL_CLOCK", "--replica-preserve-commit-order=1", "--replica-net-timeout=10",
+        "--rpl-semi-sync-replica-enabled=0", "--rpl-semi-sync-source-enabled=0",
+        "--rpl-semi-sync-source-timeout=4294967295", "--rpl-semi-sync-source-wait-no-replica=1",
+        "--rpl-semi-sync-source-wait-for-replica-count=1", "--rpl-semi-sync-source-wait-point=AFTER_SYNC",
+        // Said again, since a skip-log-bin may stand after it.
+        ValueOf(configured, "log-bin") is "" ? "--log-bin" : $"--log-bin={ValueOf(configured, "log-bin") ?? "binlog"}",
+    ];
+
+    public override string Refusal(Version version, MariadbSettings settings) =>
+        version < s_oldest || version >= s_tooNew ? $"MySQL {version} cannot be used; ha:mariadb needs {s_oldest} to 8.4"
+        : System.Text.Encoding.UTF8.GetByteCount(settings.ReplicationPassword ?? "") > MostPasswordBytes
+            ? $"MySQL's replicas take passwords of {MostPasswordBytes} bytes at most; set a shorter replication_password" : "";
+
+    public override string CopyRefusal(IReadOnlyList<string> configured) =>
+        Array.Find(s_otherFolders, name => ValueOf(configured, name) is not null) is { } option
+            ? $"the server's configuration has {option}: keep all of InnoDB's files in the data folder, and take it out" : "";
+
+    public override IServerCopy CopyFor(MariadbScene scene) => new MysqlCopy(scene);
+}

@@ -1,0 +1,32 @@
+using System.Net;
+using System.Net.Sockets;
+using Ha.Resources.Database;
+
+namespace Ha.Tests.Database;
+
+/// <summary>Connections of this process on the loopback interface.</summary>
+public sealed class ServerConnectionsTests
+{
+    [AsRoot]
+    public async Task Only_those_of_one_process_to_one_peer_are_cut()
+    {
+        using TcpListener primary = new(IPAddress.Loopback, 0), other = new(IPAddress.Loopback, 0);
+        using TcpClient cut = new(AddressFamily.InterNetwork), kept = new(AddressFamily.InterNetwork);
+        primary.Start();
+        other.Start();
+        var peer = (IPEndPoint)primary.LocalEndpoint;
+        await cut.ConnectAsync(peer);
+        await kept.ConnectAsync((IPEndPoint)other.LocalEndpoint);
+
+        Assert.Equal(0, ServerConnections.Cut(0, peer));
+        Assert.Equal(0, ServerConnections.Cut(Environment.ProcessId, new(IPAddress.Parse("127.0.0.2"), peer.Port)));
+        Assert.Equal(1, ServerConnections.Cut(Environment.ProcessId, peer));
+        Assert.Throws<SocketException>(() => cut.Client.Send([1]));
+        Assert.Equal(1, kept.Client.Send([1]));
+    }
+
+    private sealed class AsRootAttribute : FactAttribute
+    {
+        public AsRootAttribute() => Skip = Environment.IsPrivilegedProcess ? null : "root alone may end connections";
+    }
+}

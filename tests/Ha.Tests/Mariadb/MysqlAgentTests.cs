@@ -1,0 +1,68 @@
+using MySqlConnector;
+
+namespace Ha.Tests.Mariadb;
+
+/// <summary>The agent with real servers of MySQL, where that differs from MariaDB.</summary>
+public sealed class MysqlAgentTests
+{
+    private const string Waiting =
+        "select count(*) from information_schema.processlist where state like 'Waiting for semi-sync ACK%'";
+
+    private static readonly string? s_server = Environment.GetEnvironmentVariable("HA_TEST_MYSQL");
+
+    [MysqlFact]
+    public async Task A_cluster_is_made_drops_what_is_errant_and_fails_over_in_the_middle_of_a_transaction()
+    {
+        using var farm = await MariadbFarm.Make(s_server, 54780, "n1", "n2");
+        await farm.Done("n1", "start");
+        await farm.Until("n1 to answer", async () => await farm.Rule("n1", "select 1") == "1");
+        await farm.Rule(
+            "n1", "set global super_read_only = 0; create user app; grant all on d.* to app; create database d; "
+            + "create table d.t (i int primary key); create table d.big (b blob)");
+        await farm.Order("n2", "monitor");
+        await farm.Done("n1", "promote");
+
+        // A commit that waits for the first replica is in the way of its copy, and is never acknowledged.
+        var early = farm.Ask("n1", "insert into d.t values (1)", seconds: 120);
+        await farm.Until("a commit to wait", async () => await farm.Rule("n1", Waiting) == "1");
+        await farm.Done("n2", "start");
+        await farm.Voters("n2");
+        await Assert.ThrowsAsync<MySqlException>(() => early);
+        await farm.Ask("n1", "insert into d.t values (2)");
+        await farm.Rows("n2", "1,2");
+
+        // Nobody writes on a replica; what somebody writes there by force is found, and goes.
+        await Assert.ThrowsAsync<MySqlException>(() => farm.Rule("n2", "insert into d.t values (99)"));
+        await farm.Rule("n2", "set global super_read_only = 0; insert into d.t values (99)");
+        await farm.Until("a fresh copy", async () => await farm.Ask("n2", "select max(i) from d.t") == "2");
+        Assert.Contains("errant transactions", farm.Log, StringComparison.Ordinal);
+        await farm.Ask("n1", "insert into d.t values (3)");
+
+        // There and back, each with its own data.
+        foreach (var (from, to, row) in ((string, string, int)[])[("n1", "n2", 4), ("n2", "n1", 5)])
+        {
+            await farm.Done(from, "demote");
+            await farm.Done(to, "promote");
+            await farm.Ask(to, $"insert into d.t values ({row})");
+            await farm.Voters(from);
+        }
+
+        // The replica gets the first part of a transaction alone: the second is more than it takes.
+        await farm.Rule(
+            "n2", "set global max_allowed_packet = 16384, global replica_max_allowed_packet = 16384; stop replica io_thread; start replica io_thread");
+        var half = farm.Ask("n1", "begin; insert into d.t values (98); insert into d.big values (repeat('x', 60000)); commit");
+        await farm.Until("half a transaction", async () => await farm.Rule("n2", "select @@global.gtid_owned") != "");
+        farm.Signal("n1", "KILL");
+        await Assert.ThrowsAsync<MySqlException>(() => half);
+        await farm.Until("the end to be seen", async () => (await farm.Order("n1", "monitor")).Code == 7);
+        await farm.Done("n2", "promote");
+        await farm.Rows("n2", "1,2,3,4,5");
+        Assert.Equal(3, farm.Log.Split("takes a fresh copy").Length);
+    }
+
+    private sealed class MysqlFactAttribute : FactAttribute
+    {
+        public MysqlFactAttribute() => Skip = MariadbFarm.WhyNot
+            ?? (File.Exists(s_server) ? null : "Debian has no MySQL: HA_TEST_MYSQL names a mysqld of 8.0.26 to 8.4");
+    }
+}
