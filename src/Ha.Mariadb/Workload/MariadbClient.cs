@@ -9,9 +9,11 @@ namespace Ha.Resources.Mariadb.Workload;
 /// <summary>One client: a connection of its own, made anew whenever it breaks.</summary>
 /// <param name="plan">What the run does.</param>
 /// <param name="knock">How it finds out that somebody is there.</param>
+/// <param name="firstPatience">How long it waits for a connection before it tries another.</param>
 /// <param name="time">The clock of the run.</param>
 /// <param name="began">When the run began, by that clock.</param>
-internal sealed class MariadbClient(WorkloadPlan plan, WorkloadKnock knock, TimeProvider time, long began) : IDisposable
+internal sealed class MariadbClient(
+    WorkloadPlan plan, WorkloadKnock knock, TimeSpan firstPatience, TimeProvider time, long began) : IDisposable
 {
     // MariaDB alone reads what is in the first kind of comment, MySQL alone what is in the second.
     private const string Position = "/*M! @@global.gtid_binlog_pos */ /*!80000 @@global.gtid_executed */";
@@ -86,7 +88,8 @@ internal sealed class MariadbClient(WorkloadPlan plan, WorkloadKnock knock, Time
             {
                 using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
                 patience.CancelAfter(plan.ConnectTimeout);
-                _connection = await MariadbWorkload.Open(plan, knock, patience.Token).ConfigureAwait(false);
+                _connection = await MariadbWorkload.Open(plan, knock, firstPatience, patience.Token)
+                    .ConfigureAwait(false);
             }
 
             // A server that is gone does not answer a cancellation either: the attempt is left to itself then.

@@ -24,11 +24,12 @@ public static class MariadbWorkload
             $"create database if not exists `{plan.Database}`; drop table if exists {TableOf(plan)}; create table {TableOf(plan)} "
             + "(writer int, number int, server int unsigned, primary key (writer, number)) engine = InnoDB",
             TimeSpan.Zero, time).ConfigureAwait(false);
+        var patience = await Measure(plan, knock, time).ConfigureAwait(false);
         using var limit = new CancellationTokenSource(plan.Length, time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancel);
         var began = time.GetTimestamp();
         var clients = Enumerable.Range(0, plan.Writers + plan.Readers)
-            .Select(_ => new MariadbClient(plan, knock, time, began)).ToList();
+            .Select(_ => new MariadbClient(plan, knock, patience, time, began)).ToList();
         var writing = clients.Take(plan.Writers).Select((client, index) => client.Write(index + 1, end.Token)).ToList();
         var reading = clients.Skip(plan.Writers).Select(client => client.Read(end.Token)).ToList();
         await during(end.Token).ConfigureAwait(false);
@@ -60,11 +61,11 @@ public static class MariadbWorkload
     /// <exception cref="OperationCanceledException">Its time was over.</exception>
     /// <exception cref="MySqlException">It was reached, and does not know this user.</exception>
     internal static async Task<MySqlConnection> Open(
-        WorkloadPlan plan, WorkloadKnock knock, CancellationToken cancel)
+        WorkloadPlan plan, WorkloadKnock knock, TimeSpan firstPatience, CancellationToken cancel)
     {
         var hosts = plan.Host.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
             .Select(text => WorkloadKnock.PlaceOf(text, plan.Port)).ToList();
-        var limit = s_firstPatience;
+        var limit = firstPatience;
         for (var index = 0; ; index = (index + 1) % hosts.Count)
         {
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -90,7 +91,7 @@ public static class MariadbWorkload
             catch (MySqlException e)
                 when (!cancel.IsCancellationRequested && e.ErrorCode != MySqlErrorCode.AccessDenied)
             {
-                limit = s_firstPatience;
+                limit = firstPatience;
                 await Task.Delay(plan.ReconnectDelay, TimeProvider.System, cancel).ConfigureAwait(false);
             }
             finally
@@ -105,6 +106,31 @@ public static class MariadbWorkload
     internal static void Close(MySqlConnection? connection) => _ = connection is null ? Task.CompletedTask
         : Task.Factory.StartNew(
             connection.Dispose, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    // How long a client waits for a connection before it tries another: as long as it takes when all connect at once.
+    // With TLS that is work, and who gives up too soon only adds to it.
+    private static async Task<TimeSpan> Measure(WorkloadPlan plan, WorkloadKnock knock, TimeProvider time)
+    {
+        if (plan.Host.Contains(',', StringComparison.Ordinal))
+        {
+            return s_firstPatience;
+        }
+
+        using var patience = new CancellationTokenSource(s_patience, time);
+        try
+        {
+            // A knock that has never had an answer takes the way for a long one, and asks only once a second.
+            await knock.At(WorkloadKnock.PlaceOf(plan.Host.Trim(), plan.Port), patience.Token).ConfigureAwait(false);
+            var began = time.GetTimestamp();
+            Close(await Open(plan, knock, s_longestPatience, patience.Token).ConfigureAwait(false));
+            var all = time.GetElapsedTime(began) * (plan.Writers + plan.Readers);
+            return all < s_firstPatience ? s_firstPatience : all > s_longestPatience ? s_longestPatience : all;
+        }
+        catch (OperationCanceledException)
+        {
+            return s_longestPatience;
+        }
+    }
 
     private static async Task<bool> IsReadOnly(MySqlConnection connection)
     {
@@ -164,7 +190,7 @@ public static class MariadbWorkload
             MySqlConnection? connection = null;
             try
             {
-                connection = await Open(plan, knock, patience.Token).ConfigureAwait(false);
+                connection = await Open(plan, knock, s_firstPatience, patience.Token).ConfigureAwait(false);
                 return await act(connection, patience.Token).WaitAsync(patience.Token).ConfigureAwait(false);
             }
             catch (Exception e) when (e is MySqlException or OperationCanceledException or IOException
