@@ -112,7 +112,15 @@ internal sealed class MariadbSession : IDisposable
     public void Dispose() =>
         // Saying good-bye may wait for a server that does not answer: on a thread that nobody else needs.
         _ = Task.Factory.StartNew(
-            _connection.Dispose, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            Close, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    // In its turn: a connection must not be closed under a statement of another thread's.
+    private void Close()
+    {
+        _turn.Wait();
+        using var turn = new Release(_turn);
+        _connection.Dispose();
+    }
 
     private MySqlCommand Command(string text, TimeSpan timeout) =>
         new(text, _connection) { CommandTimeout = (int)Math.Ceiling(timeout.TotalSeconds) };
