@@ -62,7 +62,8 @@ class MariadbServers(Servers):
     def forget_log(self, primary):
         """What all have is of no use any more, and would fill the lab's small disks."""
         for host in self.hosts:
-            self.ask(host, "flush local binary logs; purge binary logs before now()")
+            # A server whose disk was full looks for room once a minute.
+            self.ask(host, "flush local binary logs; purge binary logs before now()", limit=90)
 
 
 class MysqlServers(MariadbServers):
@@ -76,6 +77,14 @@ class MysqlServers(MariadbServers):
         for host in self.hosts:
             self.lab.on(host, "chown", "mysql:", DATA)
         self.lab.on(self.hosts[0], MYSQL, f"--defaults-file={CONFIG}", "--user=mysql", f"--datadir={DATA}", "--initialize-insecure")
+
+    def forget_log(self, primary):
+        """A replica whose disk was full looks well for the minute in which it receives nothing."""
+        written = self.ask(primary, "select @@global.gtid_executed")
+        for host in self.hosts:
+            if self.ask(host, f"select wait_for_executed_gtid_set('{written}', 90)", limit=100) != "0":
+                raise LabError(f"{host} does not get what {primary} has")
+        super().forget_log(primary)
 
 
 class OursMariadb(Ours):

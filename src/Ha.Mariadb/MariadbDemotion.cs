@@ -40,9 +40,11 @@ internal sealed class MariadbDemotion(MariadbScene scene)
         try
         {
             if (scene.Facts.Record is { } record && record.Primary == scene.Facts.Cluster.Self
-                && await scene.Report(patience.Token).ConfigureAwait(false) is { IsAtRest: true } own)
+                && await scene.Report(patience.Token).ConfigureAwait(false) is { } own
+                && (own.IsAtRest || scene.Last is { IsStill: true }))
             {
-                await scene.Facts.AnswerAtEnd(record, own, patience.Token).ConfigureAwait(false);
+                await scene.Facts.AnswerAtEnd(record, own with { IsAtRest = true }, patience.Token)
+                    .ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException)
@@ -107,6 +109,9 @@ internal sealed class MariadbDemotion(MariadbScene scene)
 
         // They learn of it now, and not at their next write.
         await scene.SendClientsAway(CancellationToken.None).ConfigureAwait(false);
-        return (await scene.Do(sql => $"set global {sql.Waiting} = 0", CancellationToken.None).ConfigureAwait(false)).Length == 0;
+
+        // MySQL takes a second for it while replicas are connected: that is left to the next round.
+        return scene.Last is { Dialect.SealsAll: true }
+            || (await scene.Do(sql => $"set global {sql.Waiting} = 0", CancellationToken.None).ConfigureAwait(false)).Length == 0;
     }
 }

@@ -14,6 +14,8 @@ internal sealed class MariadbDialect : ServerDialect
 
     public override string Seal => "set global read_only = 1";
 
+    public override bool SealsAll => false;
+
     public override string LookText =>
         "select @@global.read_only closed, @@global.gtid_binlog_pos logged, @@global.gtid_slave_pos applied, "
         + $"@@global.{Acknowledging} acknowledging, @@global.{Waiting} waiting, @@global.pid_file pid; show slave status";

@@ -306,6 +306,10 @@ internal sealed class MariadbInstance : IDatabaseInstance
                 _scene.Log("the server accepts writes, and nobody promoted it: it is read_only again");
                 await _scene.Do(sql => sql.Seal, cancel).ConfigureAwait(false);
             }
+            else if (look is { IsStill: true, IsWaiting: true })
+            {
+                await _scene.Do(sql => $"set global {sql.Waiting} = 0", cancel).ConfigureAwait(false);
+            }
 
             if (await _follower.Follow(look, cancel).ConfigureAwait(false))
             {

@@ -15,6 +15,9 @@ internal sealed record MariadbLook(
     ServerDialect Dialect, bool IsReadOnly, bool IsSealed, string Logged, string Applied, bool MayAcknowledge,
     bool IsWaiting, SourceLook? Source, bool IsOurs, GtidLook? Sets)
 {
+    /// <summary>Nobody at all can write, and no commit is under way.</summary>
+    public bool IsStill => IsSealed && Dialect.SealsAll;
+
     /// <summary>Number of the last transaction that it has, applied or not.</summary>
     public ulong Number => GtidText.NumberOf(GtidText.Both(GtidText.Both(Logged, Applied), Source?.Received ?? ""));
 }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Ha.Resources.Database;
 using MySqlConnector;
 using static Ha.Resources.Mariadb.MariadbSession;
@@ -10,11 +11,21 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
 {
     private const string Threads = "select id from information_schema.processlist where";
 
+    // Word of a node that wants a copy: a number of its own. The primary's: these numbers, and tables that forbid it.
+    private const string Wanted = "clone-wanted";
+    private const string Answered = "clone-answered";
+
+    // The plugin copies them without their rows, and does not say so.
+    private const string LostTables =
+        "select concat(table_schema, '.', table_name) from information_schema.tables where engine in ('MyISAM', 'CSV', 'ARCHIVE') "
+        + "and table_schema <> 'mysql' order by 1 limit 3";
+
     // A primary gives one copy at a time.
     private const int TooManyCopies = 3634;
 
     private static readonly TimeSpan s_seedTimeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan s_copyTimeout = TimeSpan.FromHours(48);
+    private static readonly TimeSpan s_answerTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_endTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_sealTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_lookInterval = TimeSpan.FromMilliseconds(100);
@@ -30,6 +41,7 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
     /// replica: the primary then takes no writes until it is made. Where there are replicas nobody waits so.</summary>
     public async Task Give(CancellationToken cancel)
     {
+        await Answer(cancel).ConfigureAwait(false);
         if (await scene.Texts($"{Threads} command = 'clone' order by id", cancel).ConfigureAwait(false) is not { } copies)
         {
             return;
@@ -65,6 +77,11 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
         ];
         try
         {
+            if (await Ask(record.Primary, cancel).ConfigureAwait(false) is { Length: > 0 } refusal)
+            {
+                return ("", refusal);
+            }
+
             // The plugin makes the copy's folder itself.
             await RemoveSeed().ConfigureAwait(false);
             scene.Account.Files(() => FolderPlace.Delete(fresh));
@@ -82,6 +99,7 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
         finally
         {
             await RemoveSeed().ConfigureAwait(false);
+            await scene.Facts.Say(Wanted, null, CancellationToken.None).ConfigureAwait(false);
         }
     }
 
@@ -108,6 +126,41 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
                 File.Delete(Path.Combine(scene.Settings.Data, name));
             }
         });
+    }
+
+    private async Task<string> Ask(string primary, CancellationToken cancel)
+    {
+        var began = scene.Time.GetTimestamp();
+        var wish = began.ToString(CultureInfo.InvariantCulture);
+        while (scene.Time.GetElapsedTime(began) < s_answerTimeout && scene.Facts.PrimaryAt(primary) is not null)
+        {
+            await scene.Facts.Say(Wanted, wish, cancel).ConfigureAwait(false);
+            if (scene.Facts.Said(primary, Answered)?.Split(':', 2) is [var wishes, var tables]
+                && wishes.Split(',').Contains(wish))
+            {
+                return tables.Length == 0 ? ""
+                    : $"a copy of {primary} would lack the rows of {tables}: there, set sql_log_bin = 0; alter table ... engine = InnoDB";
+            }
+
+            await Task.Delay(s_lookInterval, scene.Time, cancel).ConfigureAwait(false);
+        }
+
+        return $"{primary} does not say whether it can be copied";
+    }
+
+    private async Task Answer(CancellationToken cancel)
+    {
+        var facts = scene.Facts;
+        var wishes = string.Join(',', facts.Cluster.Members.Select(node => facts.Said(node, Wanted)).OfType<string>());
+        if (wishes.Length == 0)
+        {
+            await facts.Say(Answered, null, cancel).ConfigureAwait(false);
+        }
+        else if (facts.Said(facts.Cluster.Self, Answered)?.Split(':')[0] != wishes
+            && await scene.Texts(LostTables, cancel).ConfigureAwait(false) is { } tables)
+        {
+            await facts.Say(Answered, $"{wishes}:{SafeText.Of(string.Join(", ", tables))}", cancel).ConfigureAwait(false);
+        }
     }
 
     // A commit goes on waiting when its connection is killed; only an end of all waiting frees it. Nobody hears of a

@@ -28,6 +28,8 @@ internal sealed class MysqlDialect : ServerDialect
 
     public override string Seal => "set global super_read_only = 1";
 
+    public override bool SealsAll => true;
+
     // In this order no transaction is missed, and none seems errant: it is received, then owned, then executed.
     public override string LookText =>
         "select @@global.gtid_owned owned; select @@global.read_only closed, @@global.super_read_only sealed, "

@@ -23,6 +23,9 @@ internal abstract class ServerDialect
     /// <summary>Keeps from writing as many accounts as the server can.</summary>
     public abstract string Seal { get; }
 
+    /// <summary>That keeps all accounts from writing: on a sealed server no commit waits.</summary>
+    public abstract bool SealsAll { get; }
+
     /// <summary>Asks for what <see cref="LookOf"/> reads. No "show status": that stands still while a commit waits for
     /// a replica.</summary>
     public abstract string LookText { get; }

@@ -216,6 +216,10 @@ internal sealed class MariadbFarm : IDisposable
         {
             Directory.Delete(_folder, recursive: true);
         }
+        else
+        {
+            File.WriteAllText(Path.Combine(_folder, "agents.log"), Log);
+        }
     }
 
     private string ConfigOf(string node) => Path.Combine(_folder, node + ".cnf");

@@ -18,14 +18,17 @@ public sealed class MysqlAgentTests
         await farm.Until("n1 to answer", async () => await farm.Rule("n1", "select 1") == "1");
         await farm.Rule(
             "n1", "set global super_read_only = 0; create user app; grant all on d.* to app; create database d; "
-            + "create table d.t (i int primary key); create table d.big (b blob)");
-        await farm.Order("n2", "monitor");
+            + "create table d.t (i int primary key); create table d.big (b blob) engine = MyISAM");
+        await farm.Done("n2", "start");
         await farm.Done("n1", "promote");
+
+        // No copy is made that would lack rows.
+        await farm.Until("a refusal", () => Task.FromResult(farm.Log.Contains("lack the rows of d.big", StringComparison.Ordinal)));
+        await farm.Rule("n1", "set sql_log_bin = 0; alter table d.big engine = InnoDB");
 
         // A commit that waits for the first replica is in the way of its copy, and is never acknowledged.
         var early = farm.Ask("n1", "insert into d.t values (1)", seconds: 120);
         await farm.Until("a commit to wait", async () => await farm.Rule("n1", Waiting) == "1");
-        await farm.Done("n2", "start");
         await farm.Voters("n2");
         await Assert.ThrowsAsync<MySqlException>(() => early);
         await farm.Ask("n1", "insert into d.t values (2)");
@@ -43,7 +46,7 @@ public sealed class MysqlAgentTests
         {
             await farm.Done(from, "demote");
             await farm.Done(to, "promote");
-            await farm.Ask(to, $"insert into d.t values ({row})");
+            await farm.Ask(to, $"insert into d.t values ({row})", seconds: 25);
             await farm.Voters(from);
         }
 
@@ -57,7 +60,7 @@ public sealed class MysqlAgentTests
         await farm.Until("the end to be seen", async () => (await farm.Order("n1", "monitor")).Code == 7);
         await farm.Done("n2", "promote");
         await farm.Rows("n2", "1,2,3,4,5");
-        Assert.Equal(3, farm.Log.Split("takes a fresh copy").Length);
+        Assert.Equal(2, farm.Log.Split("cannot follow the primary").Length);
     }
 
     private sealed class MysqlFactAttribute : FactAttribute
