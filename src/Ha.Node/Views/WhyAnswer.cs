@@ -113,7 +113,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
     private static WhyAnswer With(ResourcePlan resource, string more, CauseReply cause)
     {
         var text = StepView.With($"{cause.Code}: {cause.Text}", cause.Source);
-        return new WhyAnswer($"{Where(resource)}{more}: {text}.", cause);
+        return new WhyAnswer($"{Where(resource)}{more}: {text}{(text.EndsWith('?') ? "" : ".")}", cause);
     }
 
     // The plan's words, and what the rest of the state has to say about them.
@@ -140,6 +140,8 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
             Cause.MaintenanceResource => "it is in maintenance: it is not touched, and not watched",
             Cause.Unmanaged => "is-managed is false: it is watched, and not started, stopped or moved",
             Cause.Location => resource.Text.Replace(": ", ": constraint ", StringComparison.Ordinal) + ByRule(view, resource),
+            Cause.AntiColocation when WhyNext.OnlyDrained(view, resource).ToList() is [_, ..] drained =>
+                $"{resource.Text}; {string.Join(" and ", drained)}, where it could run, {(drained.Count == 1 ? "is" : "are")} drained",
             _ => resource.Text,
         };
     }

@@ -45,12 +45,15 @@ internal static class WhyNext
         .Where(node => node.Name != view.Self && !view.LinkMembers.Contains(node.Name))
         .Select(node => $"ha node confirm-off {node.Name}     only if it is switched off and stays so");
 
-    // Where something else keeps it away, too, that would not help.
-    private static IEnumerable<string> Drained(ReplicaView view, ResourcePlan resource) => view.Cib.Configuration.Nodes
-        .Where(node => resource.Reasons.Any(reason => reason.Node == node.Name && reason.Code == Cause.NodeDrained)
-            && (resource.Code == Cause.NodeDrained || resource.Reasons.All(reason =>
-                reason.Node != node.Name || !reason.Score.IsBan || reason.Code == Cause.NodeDrained)))
-        .Select(node => $"ha node undrain {node.Name}");
+    /// <summary>Nodes from which nothing but a drain keeps it away.</summary>
+    public static IEnumerable<string> OnlyDrained(ReplicaView view, ResourcePlan resource) =>
+        view.Cib.Configuration.Nodes.Select(node => node.Name)
+            .Where(node => resource.Reasons.Any(reason => reason.Node == node && reason.Code == Cause.NodeDrained)
+                && (resource.Code == Cause.NodeDrained || resource.Reasons.All(reason =>
+                    reason.Node != node || !reason.Score.IsBan || reason.Code == Cause.NodeDrained)));
+
+    private static IEnumerable<string> Drained(ReplicaView view, ResourcePlan resource) =>
+        OnlyDrained(view, resource).Select(node => $"ha node undrain {node}");
 
     private static IEnumerable<string> Other(ReplicaView view, ResourcePlan resource) =>
         Partner(view, resource) is { } partner ? [$"ha why {partner}"] : Change(resource);
