@@ -184,13 +184,16 @@ public static class MariadbWorkload
     {
         var began = time.GetTimestamp();
         var knock = new WorkloadKnock(plan, time);
+
+        // No gap is measured here: there is a hurry only where other hosts wait for their turn.
+        var firstPatience = plan.Host.Contains(',', StringComparison.Ordinal) ? s_firstPatience : s_longestPatience;
         while (true)
         {
             using var patience = new CancellationTokenSource(each, time);
             MySqlConnection? connection = null;
             try
             {
-                connection = await Open(plan, knock, s_firstPatience, patience.Token).ConfigureAwait(false);
+                connection = await Open(plan, knock, firstPatience, patience.Token).ConfigureAwait(false);
                 return await act(connection, patience.Token).WaitAsync(patience.Token).ConfigureAwait(false);
             }
             catch (Exception e) when (e is MySqlException or OperationCanceledException or IOException
