@@ -161,7 +161,7 @@ internal sealed class MariadbFolder(MariadbSettings settings, ServerAccount acco
         try
         {
             var lines = account.Files(() => File.ReadLines(StartLog).TakeLast(LastLines).ToList());
-            var at = lines.FindLastIndex(line => line.Contains("starting as process", StringComparison.Ordinal));
+            var at = lines.FindLastIndex(line => line.Contains(" as process ", StringComparison.Ordinal));
             var errors = lines.Skip(at + 1)
                 .Select(line => line.IndexOf("[ERROR] ", StringComparison.Ordinal) is var word and >= 0 ? line[(word + 8)..] : "")
                 .Where(line => line.Length > 0 && line != "Aborting")

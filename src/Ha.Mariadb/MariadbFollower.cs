@@ -12,8 +12,8 @@ internal sealed class MariadbFollower(MariadbScene scene)
     // How long an old primary leaves its place to a replica before it starts by itself.
     private static readonly TimeSpan s_heirPatience = TimeSpan.FromSeconds(5);
 
-    // A server that was begun is not in its data folder yet.
-    private static readonly TimeSpan s_appearTimeout = TimeSpan.FromSeconds(3);
+    // A server that was begun is not in its data folder yet: on a busy host, for seconds.
+    private static readonly TimeSpan s_appearTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(5);
 
     // What a replica does not do for so long it does not do by itself.
