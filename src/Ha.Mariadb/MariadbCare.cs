@@ -22,6 +22,7 @@ internal sealed class MariadbCare(MariadbScene scene)
     private IServerCopy? _copy;
     private long? _promotedAt;
     private long _point;
+    private (string Release, long Point, ulong Number)? _stuck;
     private long _pushedAt;
     private Task _pushing = Task.CompletedTask;
 
@@ -29,6 +30,7 @@ internal sealed class MariadbCare(MariadbScene scene)
     public void Begin(bool isPromoted)
     {
         _silent.Clear();
+        _stuck = null;
         (_promotedAt, _point) = (isPromoted ? scene.Time.GetTimestamp() : null, 0);
     }
 
@@ -88,20 +90,59 @@ internal sealed class MariadbCare(MariadbScene scene)
                 }
 
                 return error.Length > 0 ? $"the voters could not be committed: {error}" : "";
-            case VoterStep.Mark mark when await scene.Look(cancel).ConfigureAwait(false) is { } now:
-                // Asked for after it was known why: what anybody had before that is below it.
-                var name = new WalPosition(record.Reached.Timeline, (ulong)mark.Number);
-                var text = string.Create(CultureInfo.InvariantCulture, $"{name} {now.Number}");
-                if ((await scene.Facts.Say(ReplicaWord.PointName, text, cancel).ConfigureAwait(false)).Length == 0)
-                {
-                    _point = mark.Number;
-                }
-
+            case VoterStep.Mark mark:
+                await Mark(record, mark.Number, cancel).ConfigureAwait(false);
                 return "";
             case VoterStep.Rest rest:
+                await Unstick(view, cancel).ConfigureAwait(false);
                 return rest.Note;
             default:
                 return "";
+        }
+    }
+
+    // Where the log ends is asked for after it was known why: what anybody had before that is below it.
+    private async Task<ulong?> Mark(SyncRecord record, long point, CancellationToken cancel)
+    {
+        if (await scene.Look(cancel).ConfigureAwait(false) is not { } now)
+        {
+            return null;
+        }
+
+        var name = new WalPosition(record.Reached.Timeline, (ulong)point);
+        var text = string.Create(CultureInfo.InvariantCulture, $"{name} {now.Number}");
+        if ((await scene.Facts.Say(ReplicaWord.PointName, text, cancel).ConfigureAwait(false)).Length > 0)
+        {
+            return null;
+        }
+
+        _point = point;
+        return now.Number;
+    }
+
+    // Behind two groups of commits that wait, nothing gets into the log, and so no push helps. Once a voter has told
+    // through the cluster that it has the whole log, that word stands for its server's answer.
+    private async Task Unstick(VoterView view, CancellationToken cancel)
+    {
+        var voters = view.Others
+            .Where(one => one is { IsFollowing: true, SilentSince: null } && view.Record.Voters.Contains(one.Node))
+            .ToList();
+        if (_pushing.IsCompleted || voters.Count == 0 || scene.Last?.Dialect.StuckText is not { } text
+            || await scene.Texts(text, cancel).ConfigureAwait(false) is not [var release, ..])
+        {
+            return;
+        }
+
+        if (_stuck is not { } stuck || stuck.Release != release
+            || (await scene.Look(cancel).ConfigureAwait(false))?.Number != stuck.Number)
+        {
+            _stuck = await Mark(view.Record, _point + 1, cancel).ConfigureAwait(false) is { } number
+                ? (release, _point, number) : null;
+        }
+        else if (voters.Find(one => one.Covered >= stuck.Point) is { } voter)
+        {
+            scene.Log($"lets a commit through that {voter.Node} has, and did not answer for");
+            await scene.Do(release, cancel).ConfigureAwait(false);
         }
     }
 

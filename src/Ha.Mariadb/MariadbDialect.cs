@@ -26,6 +26,9 @@ internal sealed class MariadbDialect : ServerDialect
 
     public override string? LingeringText => null;
 
+    public override string StuckText =>
+        "select concat('kill query id ', query_id) from information_schema.processlist where state like 'Waiting for semi-sync ACK%' and time >= 3";
+
     public override string WaitFunction => "master_gtid_wait";
 
     public override MariadbLook LookOf(IReadOnlyDictionary<string, string> said) => new(

@@ -41,6 +41,8 @@ internal sealed class MysqlDialect : ServerDialect
     public override string LingeringText =>
         "select id from information_schema.processlist where user = 'system user' and state = 'Waiting for an event from Coordinator'";
 
+    public override string? StuckText => null;
+
     public override string WaitFunction => "wait_for_executed_gtid_set";
 
     public override MariadbLook LookOf(IReadOnlyDictionary<string, string> said)

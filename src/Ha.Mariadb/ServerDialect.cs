@@ -38,6 +38,10 @@ internal abstract class ServerDialect
     /// transaction; null where none do.</summary>
     public abstract string? LingeringText { get; }
 
+    /// <summary>Asks for a statement that ends the long wait of one commit, and of no later one; null where a replica
+    /// that connects answers for what it has already.</summary>
+    public abstract string? StuckText { get; }
+
     /// <summary>The function that waits until a position is applied, and gives 0 then.</summary>
     public abstract string WaitFunction { get; }
 
