@@ -16,6 +16,9 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
     private const int MaxSetAside = 3;
     private const long ReserveBytes = 8 * 1024 * 1024;
 
+    // Those that write, by their text: to read a statement takes longer than to carry it out.
+    private readonly Dictionary<string, SqliteCommand> _prepared = new(StringComparer.Ordinal);
+
     // After a failed write nothing on this file is to be trusted until it was opened and checked again.
     private SqliteConnection? _connection;
 
@@ -101,7 +104,9 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
 
     private void Close()
     {
+        // The connection ends its statements.
         _connection?.Dispose();
+        _prepared.Clear();
         _connection = null;
     }
 
@@ -279,7 +284,7 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
     }
 
     // In one statement: it goes with every change that is committed.
-    private static void PutMeta(LogMeta meta, SqliteTransaction transaction) => Run(
+    private void PutMeta(LogMeta meta, SqliteTransaction transaction) => Run(
         transaction,
         """
         INSERT OR REPLACE INTO meta(name, value) VALUES
@@ -325,18 +330,28 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
         command.ExecuteNonQuery();
     }
 
-    private static void Run(SqliteTransaction transaction, string sql, params ReadOnlySpan<(string Name,
+    private void Run(SqliteTransaction transaction, string sql, params ReadOnlySpan<(string Name,
         object Value)> values)
     {
-        using var command = transaction.Connection!.CreateCommand();
+        if (!_prepared.TryGetValue(sql, out var command))
+        {
+            _prepared.Add(sql, command = Command(sql));
+        }
+
         command.Transaction = transaction;
-        command.CommandText = sql;
         foreach (var (name, value) in values)
         {
             command.Parameters.AddWithValue(name, value);
         }
 
-        command.ExecuteNonQuery();
+        try
+        {
+            command.ExecuteNonQuery();
+        }
+        finally
+        {
+            command.Parameters.Clear();
+        }
     }
 
     private SqliteCommand Command(string sql)

@@ -206,6 +206,11 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
             _node.Tell(new ReplicaMessage.FenceBasisConfirmed(confirm.Node));
         }
 
+        if (CoordinatorMachine.LeadsToOperations(change))
+        {
+            _groups.Expect();
+        }
+
         var id = $"{_incarnation}-p{Interlocked.Increment(ref _requests)}";
         try
         {
