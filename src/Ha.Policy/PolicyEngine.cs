@@ -21,7 +21,7 @@ public static class PolicyEngine
         var synapses = run.Nodes.Count == 0 ? [] : GraphSelection.Select(run);
         return new Plan
         {
-            Graph = LiveGraph.Of(run, synapses, holds, RecheckAt(run, cib, now)),
+            Graph = LiveGraph.Of(run, cib.Status, synapses, holds, RecheckAt(run, cib, now)),
             Nodes = withReasons ? LiveNodes.Of(run) : [],
             Resources = withReasons || !cib.Status.Moves.IsEmpty
                 ? LiveResources.Of(run, holds, withReasons ? SchedulerReport.Read(run, holds.Of) : null) : [],

@@ -9,8 +9,11 @@ internal static class LiveGraph
 {
     private const string MetaPrefix = "CRM_meta_";
     private const int DefaultTimeoutMs = 20_000;
+    private const int RunningPromoted = 8;
+    private const int FailedPromoted = 9;
 
-    public static TransitionGraph Of(PolicyRun run, List<Synapse> synapses, LiveHolds holds, long? recheckAt)
+    public static TransitionGraph Of(
+        PolicyRun run, Status status, List<Synapse> synapses, LiveHolds holds, long? recheckAt)
     {
         var numbers = new Dictionary<PolicyAction, int>(synapses.Count, ReferenceEqualityComparer.Instance);
         foreach (var synapse in synapses)
@@ -33,7 +36,7 @@ internal static class LiveGraph
             }
 
             var hold = holds.Of(synapse.Action);
-            actions[place] = ActionOf(run, synapse.Action, place, attributes) with
+            actions[place] = ActionOf(run, status, synapse.Action, place, attributes) with
             {
                 Priority = synapse.Priority,
                 Inputs = inputs.ToValueList(),
@@ -60,7 +63,8 @@ internal static class LiveGraph
             ? NodeCauses.Unclean(run, action.Node!)
             : action.Reason ?? "";
 
-    private static GraphAction ActionOf(PolicyRun run, PolicyAction action, int number, AttributeBuffer attributes)
+    private static GraphAction ActionOf(
+        PolicyRun run, Status status, PolicyAction action, int number, AttributeBuffer attributes)
     {
         if (action.Is(Tasks.Fence) && !action.IsPseudo)
         {
@@ -79,7 +83,7 @@ internal static class LiveGraph
 
         // A node that stops leaves by itself, when nothing runs there any more.
         if (action.IsPseudo || action.Resource is not { } resource || action.Node is not { } node
-            || action.Is(Tasks.Shutdown))
+            || action.Is(Tasks.Shutdown) || IsNeedlessDemotion(action, resource, status, node.Name))
         {
             return new GraphAction { Id = number, Kind = ActionKind.Pseudo, Task = action.Task, Key = action.Key };
         }
@@ -104,6 +108,14 @@ internal static class LiveGraph
         GraphAttributes.Fill(run, action, attributes);
         return WithSettings(run, action, resource, node, known, attributes);
     }
+
+    // What is left of a clone that was removed is one resource on many nodes, with one role: each plan would demote it
+    // on all of them anew, until the one that was promoted is through.
+    private static bool IsNeedlessDemotion(PolicyAction action, PolicyResource resource, Status status, string node) =>
+        resource.IsRemoved && action.Is(Tasks.Demote)
+        && status.Find(node)?.History.FirstOrDefault(history => history.ResourceId == resource.HistoryId) is { } own
+        && ActivityChecks.Of(own) == Activity.Started
+        && !own.Entries.Any(entry => entry is { Interval.Ticks: > 0, ExitCode: RunningPromoted or FailedPromoted });
 
     private static GraphAction WithSettings(
         PolicyRun run, PolicyAction action, PolicyResource resource, PolicyNode node, GraphAction known,
