@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Ha.Resources;
 
-/// <summary>Small files in /proc, in /run and of control groups, by the three calls that they need. Each operation uses
+/// <summary>Small files, mostly in /proc and of control groups, by the three calls that they need. Each operation uses
 /// several; the runtime's streams would measure and lock each, and throw where its process has ended.</summary>
 internal static unsafe class KernelFile
 {

@@ -42,8 +42,13 @@ public sealed class StartRecordFile : StartRecord
         var text = string.Join('\n', [_boot, IsOpen ? OpenWord : ClosedWord, .. Named.Select(Uri.EscapeDataString)]);
         try
         {
-            Directory.CreateDirectory(Path.GetDirectoryName(_path)!);
-            File.WriteAllText($"{_path}.new", text);
+            // Each start and stop waits for this.
+            if (!KernelFile.TryMake($"{_path}.new", text))
+            {
+                Directory.CreateDirectory(Path.GetDirectoryName(_path)!);
+                File.WriteAllText($"{_path}.new", text);
+            }
+
             File.Move($"{_path}.new", _path, overwrite: true);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
