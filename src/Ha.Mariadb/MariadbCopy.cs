@@ -194,25 +194,12 @@ internal sealed class MariadbCopy(MariadbScene scene) : IServerCopy
             async () => (error = await backup.End(cancel).ConfigureAwait(false)).Length == 0, cancel);
         while (!sending.IsCompleted)
         {
-            await FreeWaiting(cancel).ConfigureAwait(false);
+            await new WaitingCommits(scene).Free(cancel).ConfigureAwait(false);
             await Task.WhenAny(sending, Task.Delay(s_lookInterval, scene.Time, cancel)).ConfigureAwait(false);
         }
 
         await sending.ConfigureAwait(false);
         return error.Length == 0 ? "" : $"mariadb-backup failed: {error}";
-    }
-
-    // A commit that waits for a replica holds a lock which the copy needs, and without the copy there may never be a
-    // replica. Its client is sent away: it hears of no commit. Where there are replicas nobody waits for so long.
-    private async Task FreeWaiting(CancellationToken cancel)
-    {
-        foreach (var id in await scene.Texts(
-            "select id from information_schema.processlist where state like 'Waiting for semi-sync ACK%' and time >= 2", cancel)
-            .ConfigureAwait(false) ?? [])
-        {
-            scene.Log("sends away a client whose commit no replica can have yet: the first copy could not be made otherwise");
-            await scene.Do($"kill connection {id}", cancel).ConfigureAwait(false);
-        }
     }
 
     private static IPAddress AddressOf(IClusterFacts cluster) =>

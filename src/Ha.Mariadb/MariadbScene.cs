@@ -131,11 +131,13 @@ internal sealed class MariadbScene : IDisposable
 
     /// <summary>Closes the connections of all clients: of this agent, and of replicas, none. A replica that is just
     /// saying where it wants to begin would connect again, and begin anywhere.</summary>
+    /// <param name="cancel">Ends the waiting.</param>
+    /// <param name="spared">A condition on the process list: who else stays.</param>
     /// <returns>False where one may be left.</returns>
-    public async Task<bool> SendClientsAway(CancellationToken cancel, uint spared = 0)
+    public async Task<bool> SendClientsAway(CancellationToken cancel, string spared = "false")
     {
         var clients = await Texts(
-            $"select id from information_schema.processlist where id not in (connection_id(), {spared}) and command not in "
+            $"select id from information_schema.processlist where id <> connection_id() and ({spared}) is not true and command not in "
             + "('Binlog Dump', 'Binlog Dump GTID', 'Daemon', 'Slave_IO', 'Slave_SQL', 'Slave_worker') and user not in ('system user', "
             + $"'event_scheduler', 'unauthenticated user', {MariadbSession.Quoted(Settings.ReplicationUser)})",
             cancel).ConfigureAwait(false);

@@ -175,7 +175,7 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
             await Task.WhenAny(sealing, Task.Delay(s_lookInterval, scene.Time, cancel)).ConfigureAwait(false);
         }
 
-        if (await scene.SendClientsAway(cancel, spared: side.Id).ConfigureAwait(false) && !sealing.IsCompleted
+        if (await scene.SendClientsAway(cancel, spared: $"id = {side.Id}").ConfigureAwait(false) && !sealing.IsCompleted
             && await scene.Do(
                 sql => $"set global {sql.Waiting} = 0; {sql.Seal}; set global {sql.Waiting} = 1", s_endTimeout, cancel)
                 .ConfigureAwait(false) is { Length: > 0 } error)

@@ -1,8 +1,38 @@
+using MySqlConnector;
+
 namespace Ha.Tests.Mariadb;
 
 /// <summary>The agent with real servers: what it must never lose, and how an old primary comes back.</summary>
 public sealed class MariadbAgentTests
 {
+    [MariadbFact]
+    public async Task No_commit_that_is_in_the_way_of_the_first_copy_is_acknowledged()
+    {
+        using var farm = await MariadbFarm.Make(54762, "n1", "n2");
+        await farm.Done("n1", "start");
+        await farm.Until("n1 to answer", async () => await farm.Rule("n1", "select 1") == "1");
+        await farm.Rule("n1", "create user app; grant all on d.* to app; create database d; create table d.t (i int primary key)");
+        await farm.Done("n2", "start");
+
+        // No copy begins before the commits wait, most of them in one group behind its first.
+        List<Task<string>> early;
+        using (await farm.Hold("n1", "backup stage start"))
+        {
+            await farm.Done("n1", "promote");
+            early = [.. Enumerable.Range(1, 8).Select(row => farm.Ask("n1", $"insert into d.t values ({row})", seconds: 60))];
+            await farm.Until("the clients to be sent away", () => Task.FromResult(early.TrueForAll(one => one.IsCompleted)));
+        }
+
+        await farm.Voters("n2");
+        foreach (var insert in early)
+        {
+            await Assert.ThrowsAsync<MySqlException>(() => insert);
+        }
+
+        await farm.Ask("n1", "insert into d.t values (9)");
+        await farm.Until("the row on n2", async () => await farm.Ask("n2", "select max(i) from d.t") == "9");
+    }
+
     [MariadbFact]
     public async Task A_cluster_is_made_fails_over_and_takes_its_old_primary_back()
     {
@@ -46,7 +76,7 @@ public sealed class MariadbAgentTests
     [MariadbFact]
     public async Task What_a_replica_acknowledged_and_lost_with_its_server_is_not_forgotten()
     {
-        using var farm = await MariadbFarm.Make(54770, "n1", "n2");
+        using var farm = await MariadbFarm.Make(54764, "n1", "n2");
         await farm.Done("n1", "start");
         await farm.Done("n2", "start");
         await farm.Done("n1", "promote");

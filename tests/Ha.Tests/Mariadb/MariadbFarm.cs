@@ -151,11 +151,11 @@ internal sealed class MariadbFarm : IDisposable
         return await session.Text(text, TimeSpan.FromSeconds(10), default);
     }
 
-    /// <summary>Keeps a replica from applying what it receives, until this ends.</summary>
-    public async Task<IDisposable> Hold(string node)
+    /// <summary>Takes a lock until this ends; by default one that keeps a replica from applying.</summary>
+    public async Task<IDisposable> Hold(string node, string by = "flush tables with read lock")
     {
         var session = await Session(node);
-        await session.Do("flush tables with read lock", TimeSpan.FromSeconds(10), default);
+        await session.Do(by, TimeSpan.FromSeconds(10), default);
         return session;
     }
 

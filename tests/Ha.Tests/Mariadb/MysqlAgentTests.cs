@@ -13,7 +13,7 @@ public sealed class MysqlAgentTests
     [MysqlFact]
     public async Task A_cluster_is_made_drops_what_is_errant_and_fails_over_in_the_middle_of_a_transaction()
     {
-        using var farm = await MariadbFarm.Make(s_server, 54780, "n1", "n2");
+        using var farm = await MariadbFarm.Make(s_server, 54766, "n1", "n2");
         await farm.Done("n1", "start");
         await farm.Until("n1 to answer", async () => await farm.Rule("n1", "select 1") == "1");
         await farm.Rule(

@@ -36,7 +36,7 @@ public sealed class RedisAgentTests
     [RedisFact]
     public async Task An_empty_server_in_the_place_of_the_primary_empties_nobody()
     {
-        using var farm = await RedisFarm.Make(54771, "n1", "n2", "n3");
+        using var farm = await RedisFarm.Make(54775, "n1", "n2", "n3");
         Assert.Equal("OK 2", await farm.Ask("n1", "set a 1", "wait 2 2000"));
         await farm.Kill("n1");
         await farm.StartStranger("n1");

@@ -1,0 +1,73 @@
+namespace Ha.Resources.Mariadb;
+
+/// <summary>Commits of MariaDB that wait for a replica hold a lock which a copy needs, and without the copy there may
+/// never be a replica. Where there are replicas nobody waits for long.</summary>
+/// <remarks>One connection waits for a whole group of commits, and when it is killed the others are acknowledged, also
+/// those that join its group later. So no write may begin meanwhile, and those who wait are the last to go.</remarks>
+internal sealed class WaitingCommits(MariadbScene scene)
+{
+    private const string Threads = "select id from information_schema.processlist where";
+    private const string Waits = "state like 'Waiting for semi-sync ACK%'";
+
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_lookInterval = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Ends them where there are some. All clients are sent away, and none hears of a commit.</summary>
+    public async Task Free(CancellationToken cancel)
+    {
+        if (await scene.Texts($"{Threads} {Waits} and time >= 2", cancel).ConfigureAwait(false) is not [_, ..])
+        {
+            return;
+        }
+
+        using var side = await MariadbSession.Open(scene.Settings, scene.Account).ConfigureAwait(false);
+        var locking = side.Do("flush tables with read lock", s_timeout * 2, CancellationToken.None);
+        try
+        {
+            // While it waits for its lock, writes wait behind it.
+            while (!locking.IsCompleted && await scene.Texts(
+                $"{Threads} id = {side.Id} and state = 'Waiting for backup lock'", cancel).ConfigureAwait(false) is not [_])
+            {
+                await Task.Delay(s_lookInterval, scene.Time, cancel).ConfigureAwait(false);
+            }
+
+            if (!locking.IsCompleted && !await SendAway().ConfigureAwait(false))
+            {
+                scene.Log("the server may acknowledge without a copy, and is killed: its clients could not be sent away");
+                await scene.End(isClean: false, s_timeout).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            await scene.Do($"kill connection {side.Id}", CancellationToken.None).ConfigureAwait(false);
+            await locking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    // Not to be left half done.
+    private async Task<bool> SendAway()
+    {
+        scene.Log("sends away clients whose commits no replica can have yet: the first copy could not be made otherwise");
+        var spared = $"({Waits} or (user = {MariadbSession.Quoted(scene.Settings.User)} and not state <=> 'Commit'))";
+        var areGone = false;
+        for (var began = scene.Time.GetTimestamp(); scene.Time.GetElapsedTime(began) < s_timeout;)
+        {
+            areGone = areGone || await scene.SendClientsAway(CancellationToken.None, spared).ConfigureAwait(false);
+            var left = !areGone ? null
+                : await scene.Texts($"{Threads} {Waits} or state = 'Commit'", CancellationToken.None).ConfigureAwait(false);
+            if (left is [])
+            {
+                return true;
+            }
+
+            foreach (var id in left ?? [])
+            {
+                await scene.Do($"kill connection {id}", CancellationToken.None).ConfigureAwait(false);
+            }
+
+            await Task.Delay(s_lookInterval, scene.Time).ConfigureAwait(false);
+        }
+
+        return false;
+    }
+}
