@@ -79,7 +79,8 @@ def read_script(path: Path) -> list[Step]:
 def step_of(command: Command, steps: list[Step]) -> Step | None:
     """The step that answers for a command; one that only names a command is answered for by any that begins so."""
     same = [step for step in steps if step.kind in (*TYPED, "by", "not") and step.text == command.text]
-    longer = [step for step in steps if step.kind in TYPED and not command.is_whole and step.text.startswith(f"{command.text} ")]
+    longer = [step for step in steps if step.kind in TYPED and not command.is_whole
+              and re.match(rf"([A-Z_]+=\S+ )*{re.escape(command.text)} ", step.text)]
     return next(iter(same + longer), None)
 
 
