@@ -41,7 +41,7 @@ public sealed class ManualTests(ITestOutputHelper log)
     [LabFact]
     public void What_developers_type_works_in_the_source() => Play("source");
 
-    private static void Play(string part)
+    internal static void Play(string part)
     {
         var (code, output) = Lab.Manual("--prefix", Lab.NewPrefix(), part);
         Assert.True(code == 0, output);
