@@ -31,8 +31,11 @@ internal sealed record AlertMark(long All, ValueMap<long> Late)
             .Prepend(All.ToString(CultureInfo.InvariantCulture)).Concat(IsLast ? [LastWord] : []));
 
     /// <summary>The mark of a node; null where it has none.</summary>
-    public static AlertMark? Of(NodeState? node) => node?.Attributes.SelectMany(set => set.Values)
-        .FirstOrDefault(pair => pair.Name == Attribute).Value is { } text ? Read(text) : null;
+    public static AlertMark? Of(NodeState? node) => TextOf(node) is { } text ? Read(text) : null;
+
+    /// <summary>The same as it was written.</summary>
+    public static string? TextOf(NodeState? node) =>
+        node?.Attributes.SelectMany(set => set.Values).FirstOrDefault(pair => pair.Name == Attribute).Value;
 
     /// <summary>The mark of some ways, of which none is further than <paramref name="all"/>.</summary>
     public static AlertMark Of(long all, IEnumerable<(string Name, long Handled)> ways) =>

@@ -182,10 +182,10 @@ internal sealed class AlertShift
         {
             await Task.Delay(s_markDelay, _hands.Time).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             Interlocked.Exchange(ref _marking, Marking.Busy);
-            if (!_isClosed && _view is { IsActive: true } view && Mark is var mark
-                && mark != AlertMark.Of(view.Cib.Status.Find(view.Self)))
+            if (!_isClosed && _view is { IsActive: true } view && Mark.ToString() is var text
+                && text != AlertMark.TextOf(view.Cib.Status.Find(view.Self)))
             {
-                await _hands.Mark(mark.ToString()).ConfigureAwait(false);
+                await _hands.Mark(text).ConfigureAwait(false);
             }
         }
         while (Interlocked.CompareExchange(ref _marking, Marking.Idle, Marking.Busy) != Marking.Busy);
