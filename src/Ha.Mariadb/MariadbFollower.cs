@@ -25,6 +25,7 @@ internal sealed class MariadbFollower(MariadbScene scene)
     private long _failedAt;
     private long _wellAt;
     private bool _isAstray;
+    private bool _wasStarted;
     private string _whyAstray = "";
     private string _trouble = "";
     private string _followed = "";
@@ -34,8 +35,8 @@ internal sealed class MariadbFollower(MariadbScene scene)
     private WalPosition _wanted;
 
     /// <summary>A fresh beginning.</summary>
-    public void Begin() => (_begunAt, _wellAt, _failedAt, _isAstray, _followed) =
-        (scene.Time.GetTimestamp(), scene.Time.GetTimestamp(), 0, false, "");
+    public void Begin() => (_begunAt, _wellAt, _failedAt, _isAstray, _wasStarted, _followed) =
+        (scene.Time.GetTimestamp(), scene.Time.GetTimestamp(), 0, false, false, "");
 
     /// <summary>What stands in its way, or soon will, as a full disk; empty for nothing.</summary>
     public string Trouble => _trouble.Length > 0 ? _trouble : scene.Folder.Space();
@@ -63,7 +64,8 @@ internal sealed class MariadbFollower(MariadbScene scene)
             return _trouble;
         }
 
-        var step = Plan();
+        var step = _wasStarted && GivesUpItsLog() ? MariadbJoinStep.Wait : Plan();
+        _wasStarted = step == MariadbJoinStep.StartToFollow;
         _trouble = step switch
         {
             MariadbJoinStep.StartWhole => await Start(isWhole: true, cancel).ConfigureAwait(false),
@@ -115,6 +117,23 @@ internal sealed class MariadbFollower(MariadbScene scene)
         }
 
         return await Keep(record, mark!, look, cancel).ConfigureAwait(false);
+    }
+
+    /// <summary>The server ended as it started. MariaDB does where it cannot take out what it never acknowledged, since
+    /// a statement that is no transaction stands behind that in its log.</summary>
+    /// <returns>True where that is why: it is copied anew.</returns>
+    public bool GivesUpItsLog()
+    {
+        if (Plan() != MariadbJoinStep.StartToFollow
+            || !scene.Folder.LastWords().Contains("Cannot truncate the binary log", StringComparison.Ordinal))
+        {
+            return false;
+        }
+
+        _isAstray = true;
+        _trouble = _whyAstray = "it cannot take back what it never acknowledged";
+        scene.Log($"cannot follow the primary with its data: {_whyAstray}");
+        return true;
     }
 
     /// <summary>Says what a server that does not run, or is to be ended, acknowledges: nothing.</summary>

@@ -86,7 +86,7 @@ internal sealed class MariadbInstance : IDatabaseInstance
         {
             if (!_scene.Process.Find())
             {
-                return _scene.Folder.Space().Length > 0 ? (Ok, "")
+                return _scene.Folder.Space().Length > 0 || _follower.GivesUpItsLog() ? (Ok, "")
                     : (Failed, $"the server ended as it started: {_scene.Folder.LastWords()}");
             }
 
