@@ -74,6 +74,37 @@ public sealed class MariadbAgentTests
     }
 
     [MariadbFact]
+    public async Task An_old_primary_that_cannot_cut_its_log_is_copied_anew()
+    {
+        const string threads = "select count(*) from information_schema.processlist where ";
+        using var farm = await MariadbFarm.Make(54768, "n1", "n2");
+        await farm.Done("n1", "start");
+        await farm.Done("n2", "start");
+        await farm.Done("n1", "promote");
+        await farm.Voters("n2");
+        await farm.Rule("n1", "create user app; grant all on d.* to app; create database d; create table d.t (i int primary key)");
+        await farm.Done("n2", "stop");
+
+        // A row waits for a replica, and a statement that is no transaction stands behind it in the log.
+        List<Task> waiting = [farm.Ask("n1", "insert into d.t values (1)", seconds: 60)];
+        await farm.Until("a commit to wait", async () => await farm.Rule("n1", threads + "state like 'Waiting for semi%'") == "1");
+        waiting.Add(farm.Ask("n1", "create table d.behind (i int)", seconds: 60));
+        await farm.Until("a statement behind it", async () => (await File.ReadAllTextAsync(
+            Directory.GetFiles(farm.DataOf("n1"), "ha-bin.0?????").Max()!)).Contains("behind", StringComparison.Ordinal));
+        farm.Signal("n1", "KILL");
+        await Assert.ThrowsAsync<MySqlException>(() => Task.WhenAll(waiting));
+        await farm.Until("the end to be seen", async () => (await farm.Order("n1", "monitor")).Code == 7);
+
+        await farm.Done("n2", "start");
+        await farm.Done("n2", "promote");
+        await farm.Done("n1", "start");
+        await farm.Voters("n1");
+        await farm.Ask("n2", "insert into d.t values (2)", seconds: 25);
+        await farm.Rows("n1", "2");
+        Assert.True(farm.Log.Contains("cannot take back what it never acknowledged", StringComparison.Ordinal), farm.Log);
+    }
+
+    [MariadbFact]
     public async Task What_a_replica_acknowledged_and_lost_with_its_server_is_not_forgotten()
     {
         using var farm = await MariadbFarm.Make(54764, "n1", "n2");
