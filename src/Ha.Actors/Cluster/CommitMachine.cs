@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Event;
+using Ha.Actors.Coordination;
 using Ha.InformationBase;
 
 namespace Ha.Actors.Cluster;
@@ -62,7 +63,7 @@ internal static class CommitMachine
             : state;
 
     /// <summary>A change with its place.</summary>
-    public static ReplicaState OnAppend(Turn turn, ReplicaState state, ClusterMessage.Append message)
+    public static ReplicaState OnAppend(Turn turn, ReplicaState state, ClusterMessage.Append message, bool isFollowed)
     {
         var ready = state.Phase is ReplicaPhase.Adopting adopting
             && adopting.View.Key == message.View && adopting.Epoch == message.Epoch
@@ -95,18 +96,21 @@ internal static class CommitMachine
             };
         }
 
-        var next = Persist(turn, ready with
+        var next = ready with
         {
             Log = ready.Log.Append(entry),
             Phase = working with { OnTheirWay = working.OnTheirWay.Remove(message.RequestId) },
-        });
-        if (working.Start?.Coordinator == turn.Config.Self && next.Log.CommitIndex == entry.Index - 1)
+        };
+        if (working.Sequencer != ready.Local!.Value.NodeId && Foresees(turn, ready, entry.Index))
         {
-            turn.Foreseen(entry.Index, change!);
+            turn.Foreseen(entry.Index, change!, isWaitedFor: false);
         }
 
-        return next;
+        return isFollowed ? next : Persist(turn, next);
     }
+
+    private static bool Foresees(Turn turn, ReplicaState state, long index) => state.Log.CommitIndex == index - 1
+        && ((ReplicaPhase.Working)state.Phase).Start?.Coordinator == turn.Config.Self;
 
     private static ReplicaState Order(
         Turn turn, ReplicaState state, string requestId, string principal, ReadOnlyMemory<byte> change)
@@ -118,6 +122,11 @@ internal static class CommitMachine
         }
 
         var index = working.Ordered + 1;
+        if (Foresees(turn, state, index) && CibCodec.TryDecode(change.Span, out CibChange? read, out _))
+        {
+            turn.Foreseen(index, read!, CoordinatorMachine.IsPlannedAhead(read!));
+        }
+
         turn.Send(new ClusterMessage.Append(
             working.View.Key, working.Epoch, index, working.OrderedHash.Hex, requestId, principal, change));
         return state with
@@ -146,7 +155,10 @@ internal static class CommitMachine
         if (durable.Phase is ReplicaPhase.Working working && working.View.Key == saved.View
             && working.Epoch == saved.Epoch)
         {
-            turn.Send(new ClusterMessage.Persisted(saved.View, saved.Epoch, last.Index, last.Hash.Hex));
+            // Its own word counts here at once: it would be no truer for having been around the cluster.
+            var word = new ClusterMessage.Persisted(saved.View, saved.Epoch, last.Index, last.Hash.Hex);
+            turn.Send(word);
+            return OnPersisted(turn, Persist(turn, durable), state.Local!.Value.NodeId, word);
         }
 
         return Persist(turn, durable);
@@ -155,7 +167,8 @@ internal static class CommitMachine
     public static ReplicaState OnPersisted(Turn turn, ReplicaState state, uint sender, ClusterMessage.Persisted message)
     {
         if (state.Phase is not ReplicaPhase.Working working || working.View.Key != message.View
-            || working.Epoch != message.Epoch || !working.Promises.ContainsKey(sender))
+            || working.Epoch != message.Epoch || !working.Promises.ContainsKey(sender)
+            || (sender == state.Local?.NodeId && working.Persisted.GetValueOrDefault(sender)?.Index >= message.Index))
         {
             return state;
         }
@@ -219,7 +232,7 @@ internal static class CommitMachine
             state = state with { Waiting = state.Waiting.Remove(waiting.RequestId) };
         }
 
-        return state;
+        return Persist(turn, state);
     }
 
     private static string WhyNot(ReplicaState state) =>

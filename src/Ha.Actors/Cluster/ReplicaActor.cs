@@ -7,7 +7,7 @@ namespace Ha.Actors.Cluster;
 
 /// <summary>Carries out what <see cref="ReplicaMachine"/> decides: link, disk, timers, answers. Nothing past this actor
 /// sees bytes.</summary>
-public sealed class ReplicaActor(NodeHands hands) : UntypedActor, IWithTimers
+public sealed partial class ReplicaActor(NodeHands hands) : UntypedActor, IWithTimers
 {
     /// <summary>How many of its own messages a node has under way at most: few enough that a transfer does not hold up
     /// the messages of others.</summary>
@@ -65,17 +65,11 @@ public sealed class ReplicaActor(NodeHands hands) : UntypedActor, IWithTimers
                 TakeUp(reopened.Opening);
                 break;
             case ReplicaMessage.Subscribe subscribe:
-                _subscribers.Add(Sender);
-                if (subscribe.Foresees)
-                {
-                    _foreseers.Add(Sender);
-                }
-
-                if (_state is not null)
-                {
-                    Sender.Tell(new ReplicaEvent.Moved(ViewOf(_state), []));
-                }
-
+                Subscribe(subscribe);
+                break;
+            case ReplicaMessage.Planned:
+                Bundle.Release();
+                Timers.Cancel("bundle");
                 break;
             case ReplicaMessage.Propose propose:
                 Propose(propose);
@@ -105,7 +99,8 @@ public sealed class ReplicaActor(NodeHands hands) : UntypedActor, IWithTimers
                 break;
             case Internal.Tick:
                 Echo();
-                if (_state is { } state && ReplicaMachine.IsUnfinished(state))
+                if (_state is { } state
+                    && (ReplicaMachine.IsUnfinished(state) || state.Log.IssuedIndex < state.Log.LastIndex))
                 {
                     Step(new ReplicaInput.TimePassed());
                 }
@@ -120,6 +115,20 @@ public sealed class ReplicaActor(NodeHands hands) : UntypedActor, IWithTimers
             default:
                 Unhandled(message);
                 break;
+        }
+    }
+
+    private void Subscribe(ReplicaMessage.Subscribe subscribe)
+    {
+        _subscribers.Add(Sender);
+        if (subscribe.Foresees)
+        {
+            _foreseers.Add(Sender);
+        }
+
+        if (_state is not null)
+        {
+            Sender.Tell(new ReplicaEvent.Moved(ViewOf(_state), []));
         }
     }
 
@@ -218,46 +227,6 @@ public sealed class ReplicaActor(NodeHands hands) : UntypedActor, IWithTimers
         SendUnsent();
     }
 
-    // A frozen engine says nothing at all; only that our own messages do not come back shows it.
-    private void Echo()
-    {
-        if (_state is not { Local: not null, Members.IsEmpty: false } state)
-        {
-            return;
-        }
-
-        if (!state.IsSilent && Context.Now - _heardAt >= _config.SilenceTimeout)
-        {
-            _log.Warning($"corosync has not delivered this node's own messages for {_config.SilenceTimeout.TotalSeconds:0} s");
-            Step(new ReplicaInput.Silence(IsSilent: true));
-        }
-
-        if (Context.Now - _echoedAt >= _config.EchoInterval)
-        {
-            _echoedAt = Context.Now;
-            _underWay = state.IsSilent ? 0 : _underWay;
-            if (_unsent.Count == 0)
-            {
-                Enqueue(new ClusterMessage.Echo(++_echo));
-            }
-        }
-    }
-
-    private void Heard(LinkMember sender)
-    {
-        if (_state?.Local != sender)
-        {
-            return;
-        }
-
-        _heardAt = Context.Now;
-        _underWay = Math.Max(0, _underWay - 1);
-        if (_state.IsSilent)
-        {
-            Step(new ReplicaInput.Silence(IsSilent: false));
-        }
-    }
-
     private void Propose(ReplicaMessage.Propose propose)
     {
         if (_state is null)
@@ -294,7 +263,7 @@ public sealed class ReplicaActor(NodeHands hands) : UntypedActor, IWithTimers
         if (error.Length == 0 && (whole is null || ClusterMessageCodec.TryDecode(
             delivered.Message, whole.Value, out message, out error)))
         {
-            Take(delivered.Sender, message);
+            Take(delivered.Sender, message, MessageParts.IsFollowed(delivered.Message.Span));
 
             SendUnsent();
             return;
@@ -308,7 +277,7 @@ public sealed class ReplicaActor(NodeHands hands) : UntypedActor, IWithTimers
         }
     }
 
-    private void Take(LinkMember sender, ClusterMessage? message)
+    private void Take(LinkMember sender, ClusterMessage? message, bool isFollowed)
     {
         switch (message)
         {
@@ -324,7 +293,7 @@ public sealed class ReplicaActor(NodeHands hands) : UntypedActor, IWithTimers
                 _contacts.Heard(_state, sender.NodeId, heard);
                 break;
             default:
-                Step(new ReplicaInput.Received(sender, message));
+                Step(new ReplicaInput.Received(sender, message, isFollowed));
                 break;
         }
     }
@@ -357,7 +326,7 @@ public sealed class ReplicaActor(NodeHands hands) : UntypedActor, IWithTimers
         switch (effect)
         {
             case ReplicaEffect.Send send:
-                Enqueue(send.Message);
+                Bundle.Send(send.Message);
                 break;
             case ReplicaEffect.Write write:
                 _writes.Enqueue(write.Target);
@@ -374,7 +343,7 @@ public sealed class ReplicaActor(NodeHands hands) : UntypedActor, IWithTimers
                 Publish(moved.Changes);
                 break;
             case ReplicaEffect.Foreseen foreseen:
-                _foreseers.ForEach(one => one.Tell(new ReplicaEvent.Foreseen(foreseen.Index, foreseen.Change)));
+                Foresee(foreseen);
                 break;
             case ReplicaEffect.NeedsFencing needs:
                 _subscribers.ForEach(target => target.Tell(new ReplicaEvent.NeedsFencing(ViewOf(_state!),
@@ -405,49 +374,6 @@ public sealed class ReplicaActor(NodeHands hands) : UntypedActor, IWithTimers
         Clock = state.Clock,
         Hosts = state.Quorum?.Nodes.Select(state.NameOf).ToValueList() ?? [],
     };
-
-    // What is old when it is sent says nothing.
-    private void EnqueueBesideLog(object asked)
-    {
-        if (_contacts.MessageOf(_state, asked, Context.Now, Sender) is { } message && _unsent.Count == 0)
-        {
-            Enqueue(message);
-        }
-    }
-
-    private void Enqueue(ClusterMessage message)
-    {
-        foreach (var part in MessageParts.Split(ClusterMessageCodec.Encode(message), ++_messageNumber))
-        {
-            _unsent.Enqueue(part);
-        }
-
-        SendUnsent();
-    }
-
-    private void SendUnsent()
-    {
-        while (!_isRetrying && _underWay < SendWindow && _unsent.TryPeek(out var bytes))
-        {
-            switch (hands.Link.Multicast(bytes))
-            {
-                case SendOutcome.TryAgain:
-                    _isRetrying = true;
-                    _refusedSince ??= Context.Now;
-                    Timers.After("retry", new Internal.Retry(), SendPace.RetryAfter(Context.Now - _refusedSince.Value));
-                    return;
-                case SendOutcome.Lost:
-                    _refusedSince = null;
-                    _unsent.Clear();
-                    return;
-                default:
-                    _refusedSince = null;
-                    _underWay++;
-                    _unsent.Dequeue();
-                    break;
-            }
-        }
-    }
 
     private void WriteNext()
     {

@@ -112,6 +112,9 @@ public abstract record ReplicaMessage
         public bool Foresees { get; init; }
     }
 
+    /// <summary>All that follows from a <see cref="ReplicaEvent.Foreseen"/> entry was proposed.</summary>
+    public sealed record Planned : ReplicaMessage;
+
     /// <summary>A node whose votes are missing is confirmed harmless: an epoch may form without it. A node says it of
     /// itself when it has stopped everything; that counts while it cannot write its log.</summary>
     public sealed record FenceBasisConfirmed(string Node) : ReplicaMessage;
@@ -142,9 +145,10 @@ public abstract record ReplicaEvent
     /// <param name="Changes">What was committed since the last event, in order. Empty after a snapshot.</param>
     public sealed record Moved(ReplicaView View, ValueList<CommittedChange> Changes) : ReplicaEvent;
 
-    /// <summary>The one entry after the last committed one, while the disks write it: it may still come to nothing.
-    /// Only this epoch's coordinator is told.</summary>
-    public sealed record Foreseen(long Index, CibChange Change) : ReplicaEvent;
+    /// <summary>The one entry after the last committed one, before the disks have it: it may still come to nothing.
+    /// Only this epoch's coordinator is told; where it is waited for, it answers <see cref="ReplicaMessage.Planned"/>.
+    /// </summary>
+    public sealed record Foreseen(long Index, CibChange Change, bool IsWaitedFor) : ReplicaEvent;
 
     /// <summary>No epoch can form until these nodes are confirmed fenced; the fencer should do it now.</summary>
     public sealed record NeedsFencing(ReplicaView View, ValueList<string> Nodes) : ReplicaEvent;

@@ -14,8 +14,9 @@ public abstract record ReplicaInput
     /// <summary>The engine said something; messages come as <see cref="Received"/>.</summary>
     public sealed record Engine(LinkEvent Event) : ReplicaInput;
 
-    /// <summary>A message of a replica, one's own among them.</summary>
-    public sealed record Received(LinkMember Sender, ClusterMessage Message) : ReplicaInput;
+    /// <summary>A message of a replica, one's own among them. An entry that is followed is written with the next one,
+    /// or when time has passed.</summary>
+    public sealed record Received(LinkMember Sender, ClusterMessage Message, bool IsFollowed = false) : ReplicaInput;
 
     /// <summary>Somebody on this node wants a change.</summary>
     public sealed record Propose(
@@ -90,8 +91,9 @@ public abstract record ReplicaEffect
     /// <summary>The committed state or the epoch moved.</summary>
     public sealed record Moved(ValueList<CommittedChange> Changes) : ReplicaEffect;
 
-    /// <summary>The coordinator may plan for an entry that is being written.</summary>
-    public sealed record Foreseen(long Index, CibChange Change) : ReplicaEffect;
+    /// <summary>The coordinator may plan for an entry that is not committed yet. One that is waited for is about to be
+    /// sent: see <see cref="EntryBundle"/>.</summary>
+    public sealed record Foreseen(long Index, CibChange Change, bool IsWaitedFor) : ReplicaEffect;
 
     /// <summary>No epoch without the fencing of these nodes.</summary>
     public sealed record NeedsFencing(ValueList<string> Nodes) : ReplicaEffect;

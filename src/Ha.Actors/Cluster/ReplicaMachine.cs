@@ -181,7 +181,7 @@ public static class ReplicaMachine
             ClusterMessage.Transfer message => AdoptionMachine.OnTransfer(turn, state, sender, message),
             ClusterMessage.Adopted message => AdoptionMachine.OnAdopted(turn, state, sender, message),
             ClusterMessage.Operation message => CommitMachine.OnOperation(turn, state, message),
-            ClusterMessage.Append message => CommitMachine.OnAppend(turn, state, message),
+            ClusterMessage.Append message => CommitMachine.OnAppend(turn, state, message, received.IsFollowed),
             ClusterMessage.Persisted message => CommitMachine.OnPersisted(turn, state, sender, message),
             ClusterMessage.Digest message => CommitMachine.OnDigest(turn, state, sender, message),
             _ => state,
@@ -295,7 +295,8 @@ public sealed class Turn(ReplicaConfig config, TimeSpan now)
         Add(new ReplicaEffect.Moved(changes));
     }
 
-    internal void Foreseen(long index, CibChange change) => Add(new ReplicaEffect.Foreseen(index, change));
+    internal void Foreseen(long index, CibChange change, bool isWaitedFor) =>
+        Add(new ReplicaEffect.Foreseen(index, change, isWaitedFor));
 
     internal void NeedsFencing(ValueList<string> nodes) => Add(new ReplicaEffect.NeedsFencing(nodes));
 

@@ -283,13 +283,14 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
         return meta;
     }
 
-    // In one statement: it goes with every change that is committed.
+    // In one statement that touches only what differs: it goes with every change that is committed.
     private void PutMeta(LogMeta meta, SqliteTransaction transaction) => Run(
         transaction,
         """
-        INSERT OR REPLACE INTO meta(name, value) VALUES
+        INSERT INTO meta(name, value) VALUES
           ('cluster_id', $cluster), ('promised', $promised), ('log_epoch', $epoch), ('commit_index', $commit),
           ('fence_basis', $basis)
+        ON CONFLICT(name) DO UPDATE SET value = excluded.value WHERE value <> excluded.value
         """,
         ("$cluster", meta.ClusterId),
         ("$promised", meta.Promised.ToString(CultureInfo.InvariantCulture)),

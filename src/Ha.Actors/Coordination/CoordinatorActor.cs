@@ -33,6 +33,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
 
     // The last entry that was planned for before it was committed.
     private (long Epoch, long Index) _foreseen;
+    private bool _isWaitedFor;
     private long? _recheckAt;
     private TimeSpan _restsUntil;
     private bool _isResting;
@@ -56,7 +57,9 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
                 _view = moved.View;
                 break;
             case ReplicaEvent.Foreseen foreseen:
+                _isWaitedFor = foreseen.IsWaitedFor;
                 Foresee(foreseen);
+                LetEntriesGo();
                 return;
             case ChangeAnswer answered:
                 _underWay--;
@@ -128,7 +131,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
         CarryOut(view, plan, ChangesOf(view, plan, ref notices), notices, onlyIn: 0);
     }
 
-    // What an operation's end, or a person's wish, makes ready is asked for while the disks still write that. It stands
+    // What an operation's end, or a person's wish, makes ready is asked for before the disks have that. It stands
     // behind it in the log, in the same epoch or not at all: whoever has the one has the other.
     private void Foresee(ReplicaEvent.Foreseen foreseen)
     {
@@ -172,7 +175,6 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
             .Select(action => FencingNodes.RetryAt(view.Cib, action.Node, Now))
             .Concat(CoordinatorMachine.MoveLimits(view.Cib, Now)));
         TickWhenDue();
-        Say(plan, view, changes.Count);
         _isWaiting = changes is [CibChange.RecordIntent] && !plan.Graph.HasLimits && _notices.IsEmpty
             && !plan.Graph.Actions.Any(action => action.Task == "notify");
         foreach (var change in changes)
@@ -183,6 +185,18 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
             {
                 OnlyIn = onlyIn,
             });
+        }
+
+        LetEntriesGo();
+        Say(plan, view, changes.Count);
+    }
+
+    private void LetEntriesGo()
+    {
+        if (_isWaitedFor)
+        {
+            _isWaitedFor = false;
+            replica.Tell(new ReplicaMessage.Planned());
         }
     }
 

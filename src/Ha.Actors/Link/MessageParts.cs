@@ -20,7 +20,8 @@ public static class MessageParts
     /// <summary>The parts of a message, in order.</summary>
     /// <param name="message">At most <see cref="MaxParts"/> times <see cref="MaxPartBytes"/> bytes.</param>
     /// <param name="number">Different from that of the sender's message before.</param>
-    public static IEnumerable<byte[]> Split(ReadOnlyMemory<byte> message, uint number)
+    /// <param name="isFollowed">Another message is right behind it: see <see cref="IsFollowed"/>.</param>
+    public static IEnumerable<byte[]> Split(ReadOnlyMemory<byte> message, uint number, bool isFollowed = false)
     {
         var count = Math.Max(1, (message.Length + MaxPartBytes - 1) / MaxPartBytes);
         Must.Hold(count <= MaxParts);
@@ -30,13 +31,18 @@ public static class MessageParts
             var piece = message.Slice(start, Math.Min(MaxPartBytes, message.Length - start));
             var bytes = new byte[HeaderBytes + piece.Length];
             BinaryPrimitives.WriteUInt16BigEndian(bytes, Magic);
-            BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(2), number);
+            BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(2), isFollowed && count == 1 ? 0 : number);
             BinaryPrimitives.WriteUInt16BigEndian(bytes.AsSpan(6), (ushort)index);
             BinaryPrimitives.WriteUInt16BigEndian(bytes.AsSpan(8), (ushort)count);
             piece.CopyTo(bytes.AsMemory(HeaderBytes));
             yield return bytes;
         }
     }
+
+    /// <summary>Its sender hints that another message is right behind this part. A message of one part needs no number,
+    /// and no version reads it: so 0 says that.</summary>
+    public static bool IsFollowed(ReadOnlySpan<byte> part) =>
+        part.Length >= HeaderBytes && BinaryPrimitives.ReadUInt32BigEndian(part[2..]) == 0;
 }
 
 /// <summary>Puts parts together again, for each sender. Parts of one sender come in order; a message that is not whole
