@@ -10,8 +10,14 @@ public sealed class StartRecordFile : StartRecord
     private const string OpenWord = "all-but";
     private const string ClosedWord = "only";
 
+    // One write within a page is whole or not at all, whenever the program ends.
+    private const int PageBytes = 4096;
+
     private readonly string _path;
     private readonly string _boot;
+
+    // Of the file as this program left it; the text is ASCII.
+    private int _length = int.MaxValue;
 
     private StartRecordFile(string path, string boot, bool isOpen, IEnumerable<string> named)
     {
@@ -40,9 +46,16 @@ public sealed class StartRecordFile : StartRecord
     protected override void Save()
     {
         var text = string.Join('\n', [_boot, IsOpen ? OpenWord : ClosedWord, .. Named.Select(Uri.EscapeDataString)]);
+
+        // Each start and stop waits for this, and ext4 sends a file to the disk when it takes another's place.
+        _length = Math.Max(_length, text.Length);
+        if (_length <= PageBytes && KernelFile.TryWrite(_path, text.PadRight(_length, '\n')))
+        {
+            return;
+        }
+
         try
         {
-            // Each start and stop waits for this.
             if (!KernelFile.TryMake($"{_path}.new", text))
             {
                 Directory.CreateDirectory(Path.GetDirectoryName(_path)!);
@@ -50,6 +63,7 @@ public sealed class StartRecordFile : StartRecord
             }
 
             File.Move($"{_path}.new", _path, overwrite: true);
+            _length = text.Length;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -74,7 +88,7 @@ public sealed class StartRecordFile : StartRecord
     {
         try
         {
-            return File.ReadAllLines(path);
+            return File.ReadAllText(path).TrimEnd('\n').Split('\n');
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -191,11 +191,9 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         {
             case CibChange.RecordIntent intent when committed.Epoch == epoch && _stopReason.Length == 0
                 && _departure is not { IsClosed: true }:
-                foreach (var operation in intent.Operations.Where(operation => operation.Node == _self))
-                {
-                    Begin(operation);
-                }
-
+                var own = intent.Operations.Where(operation => operation.Node == _self).ToList();
+                var isAwaited = own.Exists(operation => operation.Entry.Operation != "monitor");
+                own.ForEach(operation => Begin(operation, isAwaited));
                 break;
             case CibChange.ForgetHistory forget when forget.Node == _self:
                 _recurring.Cancel(recurring => recurring.Intent.ResourceId == forget.ResourceId
@@ -263,7 +261,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         }
     }
 
-    private void Begin(OperationIntent intent)
+    private void Begin(OperationIntent intent, bool isBesideAwaited)
     {
         if (_running.ContainsKey(intent.Id) || _results.ContainsKey(intent.Id))
         {
@@ -272,7 +270,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 
         if (intent.Entry.Interval > TimeSpan.Zero)
         {
-            _recurring.Replace(intent);
+            _recurring.Replace(intent, isBesideAwaited);
             return;
         }
 

@@ -7,6 +7,9 @@ namespace Ha.Actors.Execution;
 /// <param name="timers">The executor's: each key has one timer, which tells it <see cref="ExecutorMessage.Due"/>.</param>
 internal sealed class RecurringOperations(ITimerScheduler timers)
 {
+    // An agent has its process and its control group by then.
+    private static readonly TimeSpan s_headStart = TimeSpan.FromMilliseconds(10);
+
     private readonly Dictionary<string, Recurring> _byKey = new(StringComparer.Ordinal);
 
     // Those that were at work when a person cleaned their resource up: what they find is forgotten, too.
@@ -22,10 +25,12 @@ internal sealed class RecurringOperations(ITimerScheduler timers)
         Find(intent.Entry.OperationKey) is { } known && known.Intent.Id == intent.Id ? known : null;
 
     /// <summary>Takes the place of one with the same key.</summary>
-    public void Replace(OperationIntent intent)
+    /// <param name="intent">What asks for it.</param>
+    /// <param name="givesWay">Something that clients wait for begins here at the same time, and goes first.</param>
+    public void Replace(OperationIntent intent, bool givesWay)
     {
         _byKey[intent.Entry.OperationKey] = new Recurring(intent);
-        RunAfter(intent, intent.StartDelay);
+        RunAfter(intent, givesWay && intent.StartDelay < s_headStart ? s_headStart : intent.StartDelay);
     }
 
     /// <summary>It is due after this time, and not before.</summary>

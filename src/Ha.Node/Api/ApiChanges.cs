@@ -210,7 +210,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         // A change that planning cannot digest would stop the coordinator of every node in turn: it ends here.
         var view = node.View;
         var applied = CibChanges.Apply(view.Cib, change);
-        PolicyEngine.Plan(applied.Cib, now());
+        PolicyEngine.Plan(applied.Cib, now(), withReasons: change is CibChange.SetConfiguration);
         return view.IsActive && applied.IsRefused
             ? new ChangeOutcome.Fail(applied.Refusal)
             : NodeBuild.TooOld(change, view.Cib) is { } old ? new ChangeOutcome.Fail(old)

@@ -51,6 +51,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     private readonly RouterFacts _routerFacts;
     private readonly SystemdAgent _systemd;
     private readonly ResourceGroups _groups;
+    private readonly ComingStarts _starts;
     private readonly AddressWatch _addresses;
     private readonly EventLog _events = new();
     private readonly RevisionLog _revisions = new();
@@ -68,6 +69,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     private readonly ILoggingAdapter _log;
     private readonly IActorRef _node;
     private readonly string _incarnation = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
+    private readonly string _version = QueryCommands.ProgramVersion();
     private readonly WatchdogKeeper? _watchdog;
     // When it was last seen to be in no epoch after it had been in one; 0 while it is in one.
     private long _inactiveAt = TimeProvider.System.GetTimestamp();
@@ -106,6 +108,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
             Happened = LookAgain,
         };
         _groups = GroupsOf(settings);
+        _starts = new ComingStarts(_groups, () => View, Now);
         _clients = new ClientBook(
             ClientBook.OfHost, () => PastExchange.PeersOf(View).Present,
             (node, letter) => _node?.Tell(new ReplicaMessage.Post(node, letter)), ClientNudge.Send, TimeProvider.System,
@@ -395,13 +398,9 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
             return;
         }
 
-        if (moved.Changes.Any(committed => CoordinatorMachine.LeadsToOperations(committed.Change)))
-        {
-            _groups.Expect();
-        }
-
         var before = View.Cib;
         View = moved.View;
+        _starts.Hear(moved.Changes);
         Volatile.Write(
             ref _inactiveAt,
             View.IsActive ? 0 : _inactiveAt != 0 ? _inactiveAt : TimeProvider.System.GetTimestamp());
@@ -427,7 +426,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
 
         _warmUp.Hear();
         TellWaiting();
-        if (NodeBuild.Due(View, QueryCommands.ProgramVersion()) is { } change
+        if (NodeBuild.Due(View, _version) is { } change
             && !Interlocked.Exchange(ref _saysBuild, true))
         {
             _ = SayBuild(change);

@@ -26,6 +26,7 @@ public sealed class ResourceGroups : IDisposable
     private readonly HashSet<string> _stopped = new(StringComparer.Ordinal);
     private readonly ITimer _sweeper;
     private readonly SystemdScopes _scopes;
+    private readonly ReadyScopes _ready;
     private readonly string _own;
     private readonly string _slice;
 
@@ -40,6 +41,7 @@ public sealed class ResourceGroups : IDisposable
         _warmth = new GroupWarmth(time);
         _sweeper = time.CreateTimer(_ => Sweep(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _scopes = new SystemdScopes(runFolder);
+        _ready = new ReadyScopes(_scopes, Scope, time);
         var own = ControlGroup.Of("self");
         // Beside others that may be in the same group as we are, such as a second node of a test.
         _own = own.Length == 0 || own.EndsWith(".service", StringComparison.Ordinal)
@@ -56,6 +58,18 @@ public sealed class ResourceGroups : IDisposable
     /// <summary>Takes what a person should know; nobody by default.</summary>
     public Action<string> Warn { get; init; } = _ => { };
 
+    /// <summary>The groups are scopes of systemd.</summary>
+    public bool HasScopes => _own.Length > 0 && _slice.Length > 0;
+
+    /// <summary>A resource is likely to start here within moments. Returns at once.</summary>
+    public void Prepare(string resource)
+    {
+        if (HasScopes && Living(resource).Length == 0)
+        {
+            _ready.Prepare(resource, LimitsOf(resource));
+        }
+    }
+
     /// <summary>Something is under way in the cluster, and its next step may be here. Returns at once.</summary>
     public void Expect() => _warmth.Keep();
 
@@ -66,14 +80,15 @@ public sealed class ResourceGroups : IDisposable
         return new OperationGroup(mayLeave && _own.Length > 0, process => Enter(request, process, mayLeave));
     }
 
-    /// <summary>An operation has ended.</summary>
+    /// <summary>An operation has ended: called on the thread that waited for it, which may wait a little more.
+    /// </summary>
     /// <returns>What is to be believed of it: nothing is stopped while something of it hangs in the kernel.</returns>
-    public Task<AgentResult> Ends(AgentRequest request, AgentResult result) =>
+    public AgentResult Ends(AgentRequest request, AgentResult result) =>
         _own.Length == 0 || result.Status != OperationStatus.Done
             || (GroupChecks.Runs(request.Action, result.ExitCode) && _watch.IsWatching(request.ResourceId))
             || GroupChecks.IsStoppedNext(request.Action, request.Interval, result.ExitCode)
-            ? Task.FromResult(result)
-            : Task.Run(() => EndsHere(request, result));
+            ? result
+            : EndsHere(request, result);
 
     private AgentResult EndsHere(AgentRequest request, AgentResult result)
     {
@@ -155,7 +170,7 @@ public sealed class ResourceGroups : IDisposable
 
     // Where something of the resource runs; empty where nothing does.
     private string Living(string resource) =>
-        _slice.Length > 0 && ControlGroup.IsPopulated(Scope(resource)) ? Scope(resource)
+        _slice.Length > 0 && _ready.IsInUse(resource) ? Scope(resource)
             : _own.Length > 0 && ControlGroup.IsPopulated(Plain(resource)) ? Plain(resource)
             : "";
 
@@ -178,8 +193,7 @@ public sealed class ResourceGroups : IDisposable
         }
 
         var limits = mayLeave ? LimitsOf(resource) : ResourceLimits.None;
-        if (mayLeave && _slice.Length > 0
-            && _scopes.Make(GroupChecks.ScopeOf(resource), resource, process, limits, request.Timeout))
+        if (mayLeave && _slice.Length > 0 && _ready.Enter(resource, process, limits, request.Timeout))
         {
             return Limited(resource, Scope(resource), limits);
         }

@@ -69,7 +69,7 @@ public sealed class LsbAgents(
                 OperationStatus.Done, CodeOf(action, end.ExitCode), speech.ReasonOf(CodeOf(action, end.ExitCode)),
                 end.Took),
         };
-        return groups is null ? result : await groups.Ends(request, result).ConfigureAwait(false);
+        return groups?.Ends(request, result) ?? result;
     }
 
     /// <summary>An exit code of an init script as an OCF agent would say it: pure. For everything but status the two

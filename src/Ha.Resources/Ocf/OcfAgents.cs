@@ -51,7 +51,7 @@ public sealed partial class OcfAgents(
             path, [path, request.Action], environment, "", request.Timeout, cancel, ChildProcess.KeptBytes, journal,
             request.ResourceId, speech, groups?.Open(request)).ConfigureAwait(false);
         var result = ResultOf(request, path, end, speech);
-        return groups is null ? result : await groups.Ends(request, result).ConfigureAwait(false);
+        return groups?.Ends(request, result) ?? result;
     }
 
     /// <summary>What an agent is told in its environment. Everything else of ours is kept from it.</summary>

@@ -36,6 +36,9 @@ internal sealed partial class DbusConnection : IDisposable
     /// <summary>Why it broke; empty while it works.</summary>
     public string LostBecause => Volatile.Read(ref _lost);
 
+    /// <summary>A signal whose body nobody wants; null for none.</summary>
+    public string? UnreadSignal { get; set; }
+
     /// <summary>Connects and shows who we are.</summary>
     /// <param name="path">The socket.</param>
     /// <param name="isBus">There is a bus at the other end, which wants a greeting.</param>
@@ -187,7 +190,7 @@ internal sealed partial class DbusConnection : IDisposable
                 prefix.CopyTo(bytes, 0);
                 reason = "the other side closed it in the middle of a message";
                 if (!await Fill(_socket, bytes.AsMemory(prefix.Length), CancellationToken.None).ConfigureAwait(false)
-                    || !DbusCodec.TryDecode(bytes, out var message, out reason))
+                    || !DbusCodec.TryDecode(bytes, out var message, out reason, UnreadSignal))
                 {
                     break;
                 }

@@ -50,6 +50,8 @@ internal sealed class SystemdScopes(string runFolder) : IDisposable
                 return false;
             }
 
+            // systemd tells all properties of a new scope, several times, before it says that the scope is there.
+            connection.UnreadSignal = "PropertiesChanged";
             using var watch = connection.Watch(signal => signal.Member switch
             {
                 "JobRemoved" => signal.TextAt(2) == unit,

@@ -106,6 +106,19 @@ public sealed class StartRecordTests : IDisposable
         Assert.False(Record().MayRun("a"));
     }
 
+    [Theory]
+    [InlineData(3)]
+    [InlineData(400)]
+    public void A_record_that_grew_and_shrank_has_what_is_left(int count)
+    {
+        var record = Record();
+        var names = Enumerable.Range(0, count).Select(number => $"service-{number}").ToList();
+        names.ForEach(name => record.Begins(Request("start") with { ResourceId = name }));
+        names[1..].ForEach(name => record.Ends(
+            Request("stop") with { ResourceId = name }, new AgentResult(OperationStatus.Done, 0, "", default), true));
+        Assert.Equal(names[..1], names.Append("").Where(Record().MayRun));
+    }
+
     private StartRecordFile Record() => StartRecordFile.Open(_folder.Path, s_now);
 
     private void Break(string how)
