@@ -8,7 +8,6 @@ beside this file. A step begins with its hosts (`1`; `123` side by side; `0` for
     1= NAME SHELL       its output stands for NAME from here on
     let TEXT => OTHER   what stands for a placeholder or an example from here on, in this script
     by FILE: COMMAND    a tool of the lab that the test in FILE runs
-    not COMMAND         no test runs it; the comment above says why
 
 and indented under a step:
 
@@ -65,7 +64,7 @@ def read_script(path: Path) -> list[Step]:
     steps: list[Step] = []
     for number, line in enumerate(path.read_text(encoding="utf8").splitlines(), 1):
         place = f"{path.relative_to(SCRIPTS)}:{number}"
-        if match := re.fullmatch(r"(0|[123]+)([$&:?=]) (.+)", line) or re.fullmatch(r"()(let|not) (.+)", line):
+        if match := re.fullmatch(r"(0|[123]+)([$&:?=]) (.+)", line) or re.fullmatch(r"()(let) (.+)", line):
             steps.append(Step(place, match[1], match[2], match[3]))
         elif match := re.fullmatch(r"by (\S+): (.+)", line):
             steps.append(Step(place, "", "by", match[2], {"file": [match[1]]}))
@@ -78,7 +77,7 @@ def read_script(path: Path) -> list[Step]:
 
 def step_of(command: Command, steps: list[Step]) -> Step | None:
     """The step that answers for a command; one that only names a command is answered for by any that begins so."""
-    same = [step for step in steps if step.kind in (*TYPED, "by", "not") and step.text == command.text]
+    same = [step for step in steps if step.kind in (*TYPED, "by") and step.text == command.text]
     longer = [step for step in steps if step.kind in TYPED and not command.is_whole
               and re.match(rf"([A-Z_]+=\S+ )*{re.escape(command.text)} ", step.text)]
     return next(iter(same + longer), None)
@@ -89,7 +88,7 @@ def mistakes(commands: list[Command], steps: list[Step]) -> list[str]:
              for command in commands if not step_of(command, steps)]
     shown = {command.text for command in commands}
     for step, following in zip(steps, [step.kind for step in steps[1:]] + [""]):
-        if step.kind in (*TYPED, "by", "not") and step.text not in shown:
+        if step.kind in (*TYPED, "by") and step.text not in shown:
             found.append(f"{step.place}: no page shows `{step.text}`; write it as its page does, or take it out")
         if step.kind in TYPED and not step.noted("says") and following not in (":", "?"):
             found.append(f"{step.place}: nothing judges `{step.text}`; add `says`, or a look at what it did")

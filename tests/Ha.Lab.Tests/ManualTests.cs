@@ -9,7 +9,7 @@ public sealed class ManualTests(ITestOutputHelper log)
         File.Exists("/usr/bin/python3") ? null : "python3 is not installed: deploy/need python3";
 
     [PythonFact]
-    public void Each_command_of_the_pages_has_a_step_or_a_reason()
+    public void Each_command_of_the_pages_has_a_step()
     {
         var (code, output) = Lab.Manual("check");
         Assert.True(code == 0, output);

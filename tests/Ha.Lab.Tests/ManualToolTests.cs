@@ -10,6 +10,6 @@ public sealed class ManualToolTests
     private sealed class ToolsFactAttribute : FactAttribute
     {
         public ToolsFactAttribute() => Skip = Lab.WhyNot is { Length: > 0 } why ? why
-            : Environment.GetEnvironmentVariable("HA_TEST_TOOLS") is not "1" ? "it takes a quarter of an hour: HA_TEST_TOOLS=1" : null;
+            : Environment.GetEnvironmentVariable("HA_TEST_TOOLS") is not "1" ? "it takes twenty minutes: HA_TEST_TOOLS=1" : null;
     }
 }
