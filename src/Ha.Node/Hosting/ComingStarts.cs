@@ -13,8 +13,8 @@ internal sealed class ComingStarts(ResourceGroups groups, Func<ReplicaView> view
     // Resources times nodes. A larger plan takes longer than what it would save.
     private const int LargestPlan = 2000;
 
-    // The operation that was just committed has begun by then.
-    private static readonly TimeSpan s_delay = TimeSpan.FromMilliseconds(8);
+    // Where nothing is committed for so long, all wait for an agent: then this takes no step's time.
+    private static readonly TimeSpan s_lull = TimeSpan.FromMilliseconds(25);
 
     private string _plannedFor = "";
     private bool _isPlanning;
@@ -47,8 +47,13 @@ internal sealed class ComingStarts(ResourceGroups groups, Func<ReplicaView> view
 
     private async Task Prepare()
     {
-        await Task.Delay(s_delay, TimeProvider.System).ConfigureAwait(false);
         var latest = view();
+        for (var seen = -1L; seen != latest.CommitIndex; latest = view())
+        {
+            seen = latest.CommitIndex;
+            await Task.Delay(s_lull, TimeProvider.System).ConfigureAwait(false);
+        }
+
         if (latest.IsActive && latest.Cib.Status.Nodes.Sum(node => node.History.Count) <= LargestPlan)
         {
             foreach (var resource in Of(PolicyEngine.Plan(latest.Cib, now(), withReasons: false), latest.Self))
