@@ -40,6 +40,7 @@ public sealed class PinnedSeedTests
     [InlineData(7971)]
     [InlineData(12087)]
     [InlineData(12305)]
+    [InlineData(16645)]
     [InlineData(17124)]
     public void What_was_found_once_is_gone(int seed)
     {

@@ -135,9 +135,12 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
             && view.Cib.Status.Fencing.Any(known => known.Id == record.Id && known.State == FencingState.Pending
                 && known.Executor == host.Name);
         if (isStillWanted && host.View!.Cib.Status.Find(record.Target) is { IsMember: true, IsProcessUp: false } target
-            && record.RequestedAt < target.ProcessSince && host.ChangedAt + s_longestReport > Now)
+            && record.RequestedAt < target.ProcessSince
+            && _due.TryGetValue((host.Name, record.Target), out var knownAt)
+            && (knownAt > host.ChangedAt ? knownAt : host.ChangedAt) + s_longestReport > Now)
         {
-            // A new program of the target has joined: with its account the request is over.
+            // A new program of the target has joined: with its account the request is over. That may be long after
+            // this host came back, where no epoch could form without the target.
             Cluster.Scheduler.After(s_longestReport, () => CheckDispatch(host, program, record));
             return;
         }
