@@ -195,9 +195,10 @@ internal sealed class WorkloadDoor(NpgsqlConnectionStringBuilder connect, Worklo
             {
                 return await Enter(host, either.Token).ConfigureAwait(false);
             }
-            catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+            catch (Exception e) when (!cancel.IsCancellationRequested
+                && e is OperationCanceledException or NpgsqlException { InnerException: OperationCanceledException })
             {
-                // Once more, where it is now.
+                // Once more, where it is now. The library wraps a cancellation that falls into the TLS handshake.
             }
             catch (PostgresException turnedAway) when (IsClosed(turnedAway))
             {
