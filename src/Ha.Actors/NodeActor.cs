@@ -1,10 +1,10 @@
 using Akka.Actor;
-using Ha.Actors.Cluster;
 using Ha.Actors.Coordination;
 using Ha.Actors.Execution;
 using Ha.Actors.Fencing;
-using Ha.Actors.Link;
-using Ha.Resources;
+using Ha.Actors.Messaging;
+using Ha.Actors.Replication;
+using Ha.Resources.Agents;
 
 namespace Ha.Actors;
 

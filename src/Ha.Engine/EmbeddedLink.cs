@@ -1,11 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
-using Ha.Actors.Link;
-using Ha.Engine.Members;
+using Ha.Actors.Messaging;
+using Ha.Engine.Membership;
+using Ha.Engine.Transport;
 using Ha.Engine.Views;
-using Ha.Engine.Wire;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 
 namespace Ha.Engine;
 

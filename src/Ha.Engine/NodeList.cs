@@ -1,8 +1,8 @@
 using System.Net;
-using Ha.Actors.Link;
+using Ha.Actors.Messaging;
+using Ha.Engine.Transport;
 using Ha.Engine.Views;
-using Ha.Engine.Wire;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 
 namespace Ha.Engine;
 

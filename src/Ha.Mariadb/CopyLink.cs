@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>The way of a copy from one host to another: encrypted, and open to one certificate alone, whose fingerprint
 /// came through the cluster's log. Pieces have their length before them; the last one says whether all is

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>What the agent keeps beside the data, since the server's own files do not say it.</summary>
 /// <param name="Identity">Which database this is: the same on all nodes, made at the first promotion.</param>

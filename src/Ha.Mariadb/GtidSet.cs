@@ -1,7 +1,7 @@
 using System.Globalization;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>Transactions as MySQL names them: for each server that wrote some, and each tag, ranges of
 /// numbers.</summary>

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>Positions in MariaDB's log, as the server writes them: domain-server-number, several with commas. The
 /// cluster uses domain 0 alone, and with gtid_strict_mode its numbers only grow, whoever is primary. MySQL's

@@ -1,6 +1,6 @@
 using Ha.Resources.Database;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>A way to get the primary's data to another host.</summary>
 internal interface IServerCopy

@@ -1,6 +1,6 @@
 using Ha.Resources.Database;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>The transactions of a MySQL server.</summary>
 /// <param name="Server">Under which name it writes its own.</param>

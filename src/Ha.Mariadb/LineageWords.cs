@@ -1,7 +1,7 @@
 using System.Globalization;
 using Ha.Resources.Database;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>What MySQL servers tell each other for <see cref="LineageChecks"/>: an era and a set each. Of MariaDB
 /// nothing is told.</summary>

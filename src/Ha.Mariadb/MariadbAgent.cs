@@ -1,9 +1,10 @@
-using Ha.InformationBase;
-using Ha.Resources.BuiltIn;
+using Ha.InformationBase.Model;
+using Ha.Mariadb.Workload;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.BuiltIn;
 using Ha.Resources.Database;
-using Ha.Resources.Mariadb.Workload;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>ha:mariadb: MariaDB or MySQL with semi-synchronous replication as a promotable clone. No acknowledged
 /// transaction is lost: see <see cref="VoterMachine"/>.</summary>

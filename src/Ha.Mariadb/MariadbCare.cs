@@ -1,8 +1,8 @@
 using System.Globalization;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Resources.Database;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>Looks after a primary: who counts as a voter, copies for those who need one, and what a person should
 /// know.</summary>

@@ -3,10 +3,10 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using Ha.InformationBase;
+using Ha.Resources.Agents;
 using Ha.Resources.Database;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>Fresh copies: one host asks for one and listens, the primary's agent connects to it and sends what
 /// mariadb-backup says. Who may talk is told through the cluster.</summary>

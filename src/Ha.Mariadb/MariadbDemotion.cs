@@ -1,6 +1,4 @@
-using Ha.Resources.Database;
-
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>Ends a server or its time as primary without a row that was written and never acknowledged becoming one
 /// that nobody else has: what waits for a replica is killed with the server.</summary>

@@ -1,7 +1,7 @@
-using static Ha.Resources.Mariadb.MariadbPrograms;
-using static Ha.Resources.Mariadb.MariadbSession;
+using static Ha.Mariadb.MariadbPrograms;
+using static Ha.Mariadb.MariadbSession;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>MariaDB, 10.5 and later.</summary>
 internal sealed class MariadbDialect : ServerDialect

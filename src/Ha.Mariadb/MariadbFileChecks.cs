@@ -1,8 +1,8 @@
 using Ha.Hocon;
-using Ha.InformationBase;
-using Ha.Resources.BuiltIn;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents.BuiltIn;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>Settings of ha:mariadb that are allowed, and unsafe. Each is a warning that says why.</summary>
 internal static class MariadbFileChecks

@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Text;
+using Ha.Resources.Agents;
 using Ha.Resources.Database;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>A server's data folder, as files: read and written with the rights of its account.</summary>
 internal sealed class MariadbFolder(MariadbSettings settings, ServerAccount account, string node)

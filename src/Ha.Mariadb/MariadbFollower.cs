@@ -1,8 +1,8 @@
 using System.Globalization;
-using Ha.InformationBase;
+using Ha.Resources.Agents;
 using Ha.Resources.Database;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>Brings a server to where it follows the primary, keeps it there, and says what it acknowledges.</summary>
 internal sealed class MariadbFollower(MariadbScene scene)

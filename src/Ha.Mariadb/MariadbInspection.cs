@@ -1,9 +1,10 @@
-using Ha.InformationBase;
-using Ha.Resources.BuiltIn;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.BuiltIn;
 using Ha.Resources.Database;
 using MySqlConnector;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>Looks at a host before its server is started: programs, what else may start it, whether others reach it,
 /// and whether other servers let it in as a replica. Changes nothing.</summary>

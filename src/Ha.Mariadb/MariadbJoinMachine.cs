@@ -1,6 +1,6 @@
 using Ha.Resources.Database;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>What is in a data folder.</summary>
 public enum DataKind

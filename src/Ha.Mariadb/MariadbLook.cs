@@ -1,4 +1,4 @@
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>What a server says of itself.</summary>
 /// <param name="Dialect">Which kind of server it is.</param>

@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Text;
+using Ha.Resources.Agents;
 using Ha.Resources.Database;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>The server's own programs, run as its account.</summary>
 internal sealed class MariadbPrograms(

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Ha.Resources.Database;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>Carries out a promotion: talks with everybody, gets and applies what it lacks, commits the record, and only
 /// then lets the server accept writes.</summary>

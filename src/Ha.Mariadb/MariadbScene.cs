@@ -1,11 +1,13 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Net;
+using Ha.Resources.Agents;
 using Ha.Resources.Database;
-using Ha.Resources.Groups;
+using Ha.Resources.Linux.Cgroups;
+using Ha.Resources.Linux.Processes;
 using MySqlConnector;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>One server on this host and all that is needed to work with it.</summary>
 internal sealed class MariadbScene : IDisposable

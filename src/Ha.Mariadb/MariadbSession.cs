@@ -3,7 +3,7 @@ using System.Globalization;
 using Ha.Resources.Database;
 using MySqlConnector;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>An open connection to the server on this host.</summary>
 /// <remarks>Nothing is ever cancelled, only given up: the library cancels by KILL QUERY, and a commit that waits for

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>Which versions of MariaDB are used.</summary>
 public static partial class MariadbVersions

@@ -1,9 +1,10 @@
 using System.Globalization;
+using Ha.Resources.Agents;
 using Ha.Resources.Database;
 using MySqlConnector;
-using static Ha.Resources.Mariadb.MariadbSession;
+using static Ha.Mariadb.MariadbSession;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>Fresh copies by MySQL's clone plugin. Only a running server can take one: so an empty one, the seed, is
 /// made beside the data, without a network port. The data stays as it is until the copy is whole.</summary>

@@ -1,7 +1,8 @@
-using static Ha.Resources.Mariadb.MariadbPrograms;
-using static Ha.Resources.Mariadb.MariadbSession;
+using Ha.Resources.Agents;
+using static Ha.Mariadb.MariadbPrograms;
+using static Ha.Mariadb.MariadbSession;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>MySQL, 8.0.26 to 8.4.</summary>
 internal sealed class MysqlDialect : ServerDialect

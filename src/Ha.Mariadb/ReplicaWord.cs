@@ -1,7 +1,7 @@
 using System.Globalization;
 using Ha.Resources.Database;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>What a replica tells its primary through the cluster.</summary>
 /// <param name="SilentUnder">Its server acknowledges nothing, and will not before a record with a higher serial names it

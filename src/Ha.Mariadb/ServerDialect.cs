@@ -1,6 +1,7 @@
 using System.Globalization;
+using Ha.Resources.Agents;
 
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>What MariaDB and MySQL say differently: options, statements, answers, and how data is copied.</summary>
 internal abstract class ServerDialect

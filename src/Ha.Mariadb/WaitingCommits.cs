@@ -1,4 +1,4 @@
-namespace Ha.Resources.Mariadb;
+namespace Ha.Mariadb;
 
 /// <summary>Commits of MariaDB that wait for a replica hold a lock which a copy needs, and without the copy there may
 /// never be a replica. Where there are replicas nobody waits for long.</summary>

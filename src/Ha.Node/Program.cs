@@ -1,9 +1,10 @@
+using Ha.Cli.CrmTools;
+using Ha.Node;
 using Ha.Node.Commands;
-using Ha.Node.Hosting;
-using Ha.Node.Pacemaker;
+using Ha.Node.Events;
 
 return AgentTools.Called() is { } tool
-    ? await AgentTools.Run(tool, args, Console.Out, Console.Error).ConfigureAwait(false)
+    ? await AgentTools.Run(tool, args, () => BuiltInAgents.Catalog, Console.Out, Console.Error).ConfigureAwait(false)
     : args is [HistoryProcess.Verb, .. var order]
     ? HistoryProcess.CarryOut(order, Console.In, Console.Out, Console.Error)
     : await CommandTree.Run(args).ConfigureAwait(false);

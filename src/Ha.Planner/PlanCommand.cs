@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text;
 using Ha.Hocon;
-using Ha.InformationBase;
 using Ha.InformationBase.Xml;
 using Ha.Policy;
+using Ha.Policy.Scheduling.CrmSimulate;
 
 namespace Ha.Planner;
 

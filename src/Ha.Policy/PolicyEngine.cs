@@ -1,6 +1,10 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Policy.Live;
 using Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Explain;
+using Ha.Policy.Scheduling.Graph;
+using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy;
 

@@ -1,5 +1,8 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Explain;
+using Ha.Policy.Scheduling.Graph;
+using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy;
 

@@ -1,6 +1,8 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Policy.Live;
 using Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Placement;
 
 namespace Ha.Policy;
 

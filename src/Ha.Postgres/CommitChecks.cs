@@ -1,4 +1,4 @@
-namespace Ha.Resources.Database;
+namespace Ha.Postgres;
 
 /// <summary>What synchronous_commit is worth: with anything less than "on" a client hears of its row before a standby
 /// has it on its disk, whatever the list of synchronous standbys says. Pure.</summary>

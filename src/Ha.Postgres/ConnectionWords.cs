@@ -1,7 +1,7 @@
 using System.Text;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 
-namespace Ha.Resources.Database;
+namespace Ha.Postgres;
 
 /// <summary>A connection as libpq writes it: host=10.0.0.1 application_name='n 1'. Pure.</summary>
 /// <remarks>Source: PostgreSQL's documentation, "Connection Strings".</remarks>

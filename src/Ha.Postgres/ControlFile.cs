@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Ha.Resources.Database;
+namespace Ha.Postgres;
 
 /// <summary>The beginning of a data folder's global/pg_control, which is the same in all versions that
 /// <see cref="ServerVersions"/> has.</summary>

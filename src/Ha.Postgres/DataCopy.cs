@@ -1,4 +1,7 @@
-namespace Ha.Resources.Database;
+using Ha.Resources.Agents;
+using Ha.Resources.Database;
+
+namespace Ha.Postgres;
 
 /// <summary>A fresh copy of a primary, made within the folders whose place it takes: the data folder, and those of the
 /// log and the tablespaces, which may be links or disks of their own. To be used with the rights of the account whose

@@ -1,7 +1,8 @@
 using System.Globalization;
 using System.Text;
+using Ha.Resources.Database;
 
-namespace Ha.Resources.Database;
+namespace Ha.Postgres;
 
 /// <summary>A server's data folder, as files. All of them are the account's, which may have put anything there: they
 /// are read and written with its rights.</summary>

@@ -1,9 +1,11 @@
 using System.Globalization;
 using Ha.Hocon;
-using Ha.InformationBase;
-using Ha.Resources.BuiltIn;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.BuiltIn;
+using Ha.Resources.Database;
 
-namespace Ha.Resources.Database;
+namespace Ha.Postgres;
 
 /// <summary>Looks at a host before its server is started: data, programs, locks, and whether other servers let it in
 /// as a standby. Changes nothing.</summary>

@@ -1,4 +1,6 @@
-namespace Ha.Resources.Database;
+using Ha.Resources.Database;
+
+namespace Ha.Postgres;
 
 /// <summary>What a data folder's control file says of the server that used it last.</summary>
 public enum DataState

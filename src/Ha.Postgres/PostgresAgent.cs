@@ -1,8 +1,10 @@
-using Ha.InformationBase;
-using Ha.Resources.BuiltIn;
-using Ha.Resources.Database.Workload;
+using Ha.InformationBase.Model;
+using Ha.Postgres.Workload;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.BuiltIn;
+using Ha.Resources.Database;
 
-namespace Ha.Resources.Database;
+namespace Ha.Postgres;
 
 /// <summary>ha:postgresql: PostgreSQL with streaming replication as a promotable clone. No acknowledged transaction is
 /// lost while its promise of copies holds: see <see cref="SyncRecord"/>.</summary>

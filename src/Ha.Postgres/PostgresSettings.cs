@@ -1,7 +1,8 @@
 using System.Globalization;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
 
-namespace Ha.Resources.Database;
+namespace Ha.Postgres;
 
 /// <summary>The parameters of ha:postgresql, read.</summary>
 public sealed record PostgresSettings

@@ -1,9 +1,11 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Database;
 using Npgsql;
 using Npgsql.Replication;
 using NpgsqlTypes;
 
-namespace Ha.Resources.Database;
+namespace Ha.Postgres;
 
 /// <summary>What a server says to somebody who comes as a standby would.</summary>
 public abstract record ReplicationAnswer

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 
-namespace Ha.Resources.Database;
+namespace Ha.Postgres;
 
 /// <summary>Texts of a server's configuration: pure.</summary>
 public static class ServerConfiguration

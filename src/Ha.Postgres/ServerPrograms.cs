@@ -1,6 +1,7 @@
-using Ha.InformationBase;
+using Ha.Resources.Agents;
+using Ha.Resources.Database;
 
-namespace Ha.Resources.Database;
+namespace Ha.Postgres;
 
 /// <summary>PostgreSQL's own programs, run as the server's account.</summary>
 internal sealed class ServerPrograms(PostgresSettings settings, ServerAccount account, DataFolder folder, string node)

@@ -1,6 +1,8 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Database;
 
-namespace Ha.Resources.Database;
+namespace Ha.Postgres;
 
 /// <summary>Carries out a promotion: talks with everybody, gets what it lacks, commits the record, and only then lets
 /// the server accept writes.</summary>

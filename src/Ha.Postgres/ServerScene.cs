@@ -1,8 +1,10 @@
 using System.Diagnostics.CodeAnalysis;
-using Ha.InformationBase;
+using Ha.Resources.Agents;
+using Ha.Resources.Database;
+using Ha.Resources.Linux.Processes;
 using Npgsql;
 
-namespace Ha.Resources.Database;
+namespace Ha.Postgres;
 
 /// <summary>One server on this host and all that is needed to work with it.</summary>
 internal sealed class ServerScene : IDisposable

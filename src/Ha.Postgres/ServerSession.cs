@@ -1,8 +1,9 @@
 using System.Globalization;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Resources.Database;
 using Npgsql;
 
-namespace Ha.Resources.Database;
+namespace Ha.Postgres;
 
 /// <summary>What a server says of itself.</summary>
 /// <param name="IsPrimary">It accepts writes.</param>

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Ha.Resources.Database;
+namespace Ha.Postgres;
 
 /// <summary>What differs between PostgreSQL's major versions, as far as this agent must know it. A version that is not
 /// here is refused by name.</summary>

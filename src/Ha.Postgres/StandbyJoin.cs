@@ -1,6 +1,7 @@
-using Ha.InformationBase;
+using Ha.Resources.Agents;
+using Ha.Resources.Database;
 
-namespace Ha.Resources.Database;
+namespace Ha.Postgres;
 
 /// <summary>Brings a server to where it follows the primary, and keeps it there.</summary>
 internal sealed class StandbyJoin(ServerScene scene)

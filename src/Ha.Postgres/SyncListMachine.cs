@@ -1,7 +1,8 @@
 using System.Globalization;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Resources.Database;
 
-namespace Ha.Resources.Database;
+namespace Ha.Postgres;
 
 /// <summary>A list of synchronous standbys as the primary obeys it: any <paramref name="Needed"/> of them.</summary>
 public sealed record SyncList(ValueList<string> Voters, int Needed)

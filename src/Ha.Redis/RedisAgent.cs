@@ -1,9 +1,10 @@
-using Ha.InformationBase;
-using Ha.Resources.BuiltIn;
+using Ha.InformationBase.Model;
+using Ha.Redis.Workload;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.BuiltIn;
 using Ha.Resources.Database;
-using Ha.Resources.Redis.Workload;
 
-namespace Ha.Resources.Redis;
+namespace Ha.Redis;
 
 /// <summary>ha:redis: Redis or Valkey with replicas as a promotable clone. What a client waited for with WAIT is never
 /// lost while one of the replicas that may acknowledge lives: see <see cref="RedisVoterMachine"/>.</summary>

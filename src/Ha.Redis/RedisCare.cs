@@ -1,7 +1,7 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Resources.Database;
 
-namespace Ha.Resources.Redis;
+namespace Ha.Redis;
 
 /// <summary>Looks after a primary: who may acknowledge writes, and what a person should know.</summary>
 internal sealed class RedisCare(RedisScene scene)

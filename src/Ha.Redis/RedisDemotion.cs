@@ -1,7 +1,8 @@
 using System.Globalization;
+using Ha.Resources.Agents;
 using Ha.Resources.Database;
 
-namespace Ha.Resources.Redis;
+namespace Ha.Redis;
 
 /// <summary>Ends a server's time as primary, or the server: whoever takes its place has all that it had.</summary>
 internal sealed class RedisDemotion(RedisScene scene)

@@ -1,8 +1,8 @@
 using Ha.Hocon;
-using Ha.InformationBase;
-using Ha.Resources.BuiltIn;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents.BuiltIn;
 
-namespace Ha.Resources.Redis;
+namespace Ha.Redis;
 
 /// <summary>Settings of ha:redis that are allowed, and with which data is lost sooner or later. Each is a warning that
 /// says why.</summary>

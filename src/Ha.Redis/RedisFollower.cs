@@ -1,6 +1,6 @@
 using Ha.Resources.Database;
 
-namespace Ha.Resources.Redis;
+namespace Ha.Redis;
 
 /// <summary>Lets a server follow the primary that the cluster has promoted, and no other.</summary>
 internal sealed class RedisFollower(RedisScene scene)

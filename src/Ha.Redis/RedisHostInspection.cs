@@ -1,10 +1,11 @@
 using System.Globalization;
 using Ha.Hocon;
-using Ha.InformationBase;
-using Ha.Resources.BuiltIn;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.BuiltIn;
 using Ha.Resources.Database;
 
-namespace Ha.Resources.Redis;
+namespace Ha.Redis;
 
 /// <summary>Looks at a host before its server is started: its configuration, who else would start it, and whether other
 /// servers let this node in. Changes nothing.</summary>

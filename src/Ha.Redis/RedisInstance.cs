@@ -1,8 +1,8 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Resources.Database;
-using static Ha.Resources.OcfExit;
+using static Ha.Resources.Agents.OcfExit;
 
-namespace Ha.Resources.Redis;
+namespace Ha.Redis;
 
 /// <summary>One resource on this host: does what the policy engine wants, and between its orders keeps the server in
 /// that state, answers other nodes, and watches the process and an open connection.</summary>

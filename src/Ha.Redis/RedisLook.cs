@@ -1,7 +1,7 @@
 using System.Globalization;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 
-namespace Ha.Resources.Redis;
+namespace Ha.Redis;
 
 /// <summary>A server that follows another, as that one sees it.</summary>
 /// <param name="Address">Where it says that it is.</param>

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Ha.Resources.Database;
 
-namespace Ha.Resources.Redis;
+namespace Ha.Redis;
 
 /// <summary>What the agent keeps beside the data, since the server's own files do not say it: for which run of the
 /// server the data has every write that it ever acknowledged.</summary>

@@ -1,7 +1,8 @@
 using System.Globalization;
+using Ha.Resources.Agents;
 using Ha.Resources.Database;
 
-namespace Ha.Resources.Redis;
+namespace Ha.Redis;
 
 /// <summary>Carries out a promotion: talks with everybody, gets what it lacks, commits the record, and only then lets
 /// the server accept writes.</summary>

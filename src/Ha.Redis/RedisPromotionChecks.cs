@@ -1,7 +1,7 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Resources.Database;
 
-namespace Ha.Resources.Redis;
+namespace Ha.Redis;
 
 /// <summary>Decides about promotions: pure. Memory is where the data is: a server that ended has lost what it
 /// acknowledged last, whatever its disk has. So a replica is promoted that has run since, and has the most of those who

@@ -3,9 +3,10 @@ using System.Globalization;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text;
+using Ha.Resources.Agents;
 using Ha.Resources.Database;
 
-namespace Ha.Resources.Redis;
+namespace Ha.Redis;
 
 /// <summary>One server on this host and all that is needed to work with it.</summary>
 internal sealed class RedisScene : IDisposable

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
+using Ha.Resources.Agents;
 
-namespace Ha.Resources.Redis;
+namespace Ha.Redis;
 
 /// <summary>A connection to a server. What goes wrong with it, an answer that does not come in time among that, ends
 /// it.</summary>

@@ -1,7 +1,8 @@
 using System.Globalization;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
 
-namespace Ha.Resources.Redis;
+namespace Ha.Redis;
 
 /// <summary>The parameters of ha:redis, read.</summary>
 public sealed record RedisSettings

@@ -1,7 +1,7 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Resources.Database;
 
-namespace Ha.Resources.Redis;
+namespace Ha.Redis;
 
 /// <summary>Another node as the primary sees it.</summary>
 /// <param name="Node">Its name.</param>

@@ -1,9 +1,9 @@
 using System.Buffers.Text;
 using System.Globalization;
 using System.Text;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 
-namespace Ha.Resources.Redis;
+namespace Ha.Redis;
 
 /// <summary>Commands and answers on the wire, of Redis and Valkey: version 2 of their protocol, which all of them speak
 /// until a client asks for another.</summary>

@@ -1,6 +1,6 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 
-namespace Ha.Resources.Redis;
+namespace Ha.Redis;
 
 /// <summary>What a server answers to a command: a closed family.</summary>
 public abstract record RespReply

@@ -1,4 +1,4 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 
 namespace Ha.Simulation;
 

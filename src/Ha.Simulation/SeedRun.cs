@@ -1,9 +1,8 @@
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
 using Ha.Policy;
+using Ha.Simulation.Fakes;
 using Ha.Simulation.Faults;
-using Ha.Simulation.Hands;
-using Ha.Simulation.Truth;
 
 namespace Ha.Simulation;
 

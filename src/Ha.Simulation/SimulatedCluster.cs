@@ -1,13 +1,15 @@
 using Akka.Actor;
 using Akka.Event;
 using Ha.Actors;
-using Ha.Actors.Cluster;
 using Ha.Actors.Execution;
-using Ha.InformationBase;
-using Ha.Resources;
+using Ha.Actors.Replication;
+using Ha.Actors.Runtime;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
 using Ha.Simulation.Engine;
-using Ha.Simulation.Hands;
-using Ha.Simulation.Truth;
+using Ha.Simulation.Fakes;
+using Ha.Simulation.Invariants;
+using Ha.Simulation.Programs;
 
 namespace Ha.Simulation;
 

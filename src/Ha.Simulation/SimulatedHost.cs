@@ -1,8 +1,9 @@
 using Akka.Actor;
-using Ha.Actors.Cluster;
+using Ha.Actors.Replication;
 using Ha.Simulation.Engine;
-using Ha.Simulation.Hands;
-using Ha.Simulation.Truth;
+using Ha.Simulation.Fakes;
+using Ha.Simulation.Invariants;
+using Ha.Simulation.Programs;
 
 namespace Ha.Simulation;
 

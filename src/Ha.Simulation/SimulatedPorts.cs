@@ -1,8 +1,8 @@
 using Akka.Event;
 using Ha.Actors.Execution;
 using Ha.Actors.Fencing;
-using Ha.Resources;
-using Ha.Simulation.Hands;
+using Ha.Resources.Agents;
+using Ha.Simulation.Fakes;
 
 namespace Ha.Simulation;
 

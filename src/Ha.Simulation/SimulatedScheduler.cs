@@ -1,4 +1,5 @@
 using Akka.Dispatch;
+using Ha.Simulation.Programs;
 
 namespace Ha.Simulation;
 

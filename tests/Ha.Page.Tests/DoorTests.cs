@@ -2,10 +2,9 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using Ha.InformationBase;
+using Ha.Api;
 using Ha.Node.Api;
-using Ha.Node.Commands;
-using Ha.Node.Page;
+using Ha.Node.Web;
 using Microsoft.AspNetCore.Builder;
 
 namespace Ha.Page.Tests;

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Ha.Node.Api;
+using Ha.Api.Replies;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
@@ -31,7 +31,7 @@ public sealed class LargeClusterTests(Browser browser)
         });
         var measure = await page.Context.NewCDPSessionAsync(page);
         await measure.SendAsync("Performance.enable", new() { ["timeDomain"] = "threadTicks" });
-        open.Cluster.Commit(new Ha.InformationBase.CibChange.SetProperty("x", "1", ""), "ana");
+        open.Cluster.Commit(new Ha.InformationBase.Model.CibChange.SetProperty("x", "1", ""), "ana");
         await Expect(page.Locator(".row")).ToHaveCountAsync(Resources);
         await Browser.Picture(page, "1400-9-large", isWhole: false);
         var first = await Busy(measure);

@@ -1,5 +1,5 @@
-using Ha.Node.Commands;
-using Ha.Node.Page;
+using Ha.Api;
+using Ha.Node.Web;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Playwright;
 

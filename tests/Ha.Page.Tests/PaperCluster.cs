@@ -1,14 +1,16 @@
 using System.Text;
-using Ha.Actors.Cluster;
+using Ha.Actors.Replication;
 using Ha.Actors.Transition;
+using Ha.Api.Replies;
 using Ha.History;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Ha.Node.Api;
 using Ha.Node.Commands;
-using Ha.Node.Hosting;
+using Ha.Node.Events;
 using Ha.Policy;
-using Ha.Resources.Groups;
+using Ha.Resources.Linux.Cgroups;
 
 namespace Ha.Page.Tests;
 

@@ -1,4 +1,4 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 

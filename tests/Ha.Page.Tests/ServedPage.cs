@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using Ha.Node.Api;
-using Ha.Node.Hosting;
-using Ha.Node.Page;
+using Ha.Node.Settings;
+using Ha.Node.Web;
 
 namespace Ha.Page.Tests;
 

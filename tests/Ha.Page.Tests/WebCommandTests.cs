@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Net;
-using Ha.Node.Views;
+using Ha.Api.Views;
 
 namespace Ha.Page.Tests;
 

@@ -1,4 +1,4 @@
-using Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
 using Ha.Tests.Scheduling;
 
 namespace Ha.Patched.Tests;

@@ -1,4 +1,4 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Simulation;
 using Ha.Simulation.Faults;
 

@@ -1,5 +1,4 @@
-using Ha.InformationBase;
-using Ha.Simulation;
+using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Tests;
 

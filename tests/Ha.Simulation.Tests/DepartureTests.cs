@@ -1,7 +1,5 @@
-using Ha.InformationBase;
-using Ha.Simulation;
-using Ha.Simulation.Faults;
-using Ha.Simulation.Hands;
+using Ha.InformationBase.Model;
+using Ha.Simulation.Fakes;
 
 namespace Ha.Simulation.Tests;
 
@@ -150,7 +148,7 @@ public sealed class DepartureTests
         ((string[])["vip", "server", "database", "queue"]).All(id => cluster.World.CountOf(id) == 1);
 
     private static bool IsFormed(SimulatedCluster cluster) => cluster.Hosts.All(host =>
-        host.View?.Epoch is Actors.Cluster.EpochState.Active active && active.Members.Count == cluster.Hosts.Count());
+        host.View?.Epoch is Ha.Actors.Replication.EpochState.Active active && active.Members.Count == cluster.Hosts.Count());
 
     private static string Places(SimulatedCluster cluster) => string.Join(
         "; ", cluster.Hosts.Select(host => $"{host.Name} {string.Join(' ', host.Truth.Running)}"));

@@ -1,8 +1,7 @@
 using System.Text;
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
-using Ha.Simulation;
+using Ha.Actors.Replication;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Tests;
 

@@ -1,5 +1,3 @@
-using Ha.Simulation;
-
 namespace Ha.Simulation.Tests;
 
 /// <summary>Seeds that found something once.</summary>

@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using Ha.InformationBase;
-using Ha.Simulation;
 using Ha.Simulation.Faults;
 
 namespace Ha.Simulation.Tests;

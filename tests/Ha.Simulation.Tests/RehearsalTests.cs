@@ -1,5 +1,5 @@
 using Ha.Hocon;
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.ConfigFile;
 using Ha.Simulation.Rehearsal;
 using Xunit.Abstractions;
 

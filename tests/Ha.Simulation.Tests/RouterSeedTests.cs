@@ -1,4 +1,3 @@
-using Ha.Simulation;
 using Xunit.Abstractions;
 
 namespace Ha.Simulation.Tests;

@@ -1,4 +1,4 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Simulation.Faults;
 
 namespace Ha.Simulation.Tests;

@@ -1,4 +1,3 @@
-using Ha.Simulation;
 using Ha.Simulation.Faults;
 
 namespace Ha.Simulation.Tests;

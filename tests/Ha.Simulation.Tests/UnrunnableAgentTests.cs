@@ -1,9 +1,8 @@
 using System.Text;
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
-using Ha.Simulation;
-using Ha.Simulation.Hands;
+using Ha.Actors.Replication;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
+using Ha.Simulation.Fakes;
 
 namespace Ha.Simulation.Tests;
 

@@ -1,5 +1,4 @@
-using Ha.InformationBase;
-using Ha.Simulation;
+using Ha.InformationBase.Model;
 using Xunit.Abstractions;
 
 namespace Ha.Simulation.Tests;

@@ -1,9 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
-using Ha.Actors.Cluster;
 using Ha.Actors.Fencing;
+using Ha.Actors.Replication;
+using Ha.Actors.Runtime;
 using Ha.Actors.Transition;
-using Ha.InformationBase;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
 using Ha.Policy;
 
 namespace Ha.Actors.Coordination;

@@ -1,6 +1,7 @@
-using Ha.Actors.Cluster;
+using Ha.Actors.Replication;
 using Ha.Actors.Transition;
-using Ha.InformationBase;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
 using Ha.Policy;
 
 namespace Ha.Actors.Coordination;

@@ -1,8 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
-using Ha.Resources;
+using Ha.Actors.Replication;
+using Ha.Actors.Runtime;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
 
 namespace Ha.Actors.Execution;
 

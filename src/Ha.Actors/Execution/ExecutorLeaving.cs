@@ -1,8 +1,9 @@
-using Akka.Actor;
 using System.Globalization;
+using Akka.Actor;
 using Akka.Event;
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
+using Ha.Actors.Replication;
+using Ha.Actors.Runtime;
+using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Execution;
 

@@ -1,5 +1,6 @@
-using Ha.InformationBase;
-using Ha.Resources;
+using Ha.Actors.Runtime;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
 
 namespace Ha.Actors.Execution;
 

@@ -1,5 +1,5 @@
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
 using Ha.Policy;
 
 namespace Ha.Actors.Execution;

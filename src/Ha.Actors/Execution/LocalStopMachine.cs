@@ -1,4 +1,5 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
 using Ha.Policy;
 
 namespace Ha.Actors.Execution;

@@ -1,5 +1,6 @@
 using Akka.Actor;
-using Ha.InformationBase;
+using Ha.Actors.Runtime;
+using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Execution;
 

@@ -1,5 +1,5 @@
-using Ha.InformationBase;
-using Ha.Resources;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
 
 namespace Ha.Actors.Execution;
 

@@ -1,10 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
-using Ha.Actors.Cluster;
 using Ha.Actors.Execution;
-using Ha.InformationBase;
+using Ha.Actors.Replication;
+using Ha.Actors.Runtime;
+using Ha.InformationBase.Model;
 using Ha.Policy;
-using Ha.Resources;
+using Ha.Resources.Agents;
 using Ha.Resources.Fencing;
 
 namespace Ha.Actors.Fencing;

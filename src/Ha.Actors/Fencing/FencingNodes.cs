@@ -1,5 +1,5 @@
 using Ha.Hocon;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Resources.Fencing;
 

@@ -1,8 +1,9 @@
 using Akka.Actor;
 using Akka.Event;
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
-using Ha.Resources.Fencing;
+using Ha.Actors.Replication;
+using Ha.Actors.Runtime;
+using Ha.InformationBase.Model;
+using Ha.Resources.Watchdog;
 
 namespace Ha.Actors.Fencing;
 

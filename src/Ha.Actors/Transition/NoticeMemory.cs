@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
-using Ha.Actors.Execution;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Policy;
 
 namespace Ha.Actors.Transition;

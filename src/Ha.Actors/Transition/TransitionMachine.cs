@@ -1,6 +1,6 @@
 using System.Globalization;
 using Ha.Actors.Fencing;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Policy;
 
 namespace Ha.Actors.Transition;

@@ -1,4 +1,6 @@
-namespace Ha.InformationBase;
+using Ha.InformationBase.Model;
+
+namespace Ha.InformationBase.Apply;
 
 /// <summary>What applying a change gave.</summary>
 /// <param name="Cib">The CIB after it.</param>

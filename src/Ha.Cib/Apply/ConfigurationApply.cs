@@ -1,4 +1,6 @@
-namespace Ha.InformationBase;
+using Ha.InformationBase.Model;
+
+namespace Ha.InformationBase.Apply;
 
 /// <summary>Changes of what is wanted.</summary>
 internal static class ConfigurationApply

@@ -1,4 +1,6 @@
-namespace Ha.InformationBase;
+using Ha.InformationBase.Model;
+
+namespace Ha.InformationBase.Apply;
 
 /// <summary>Changes of who is there.</summary>
 internal static class MembershipApply

@@ -1,4 +1,6 @@
-namespace Ha.InformationBase;
+using Ha.InformationBase.Model;
+
+namespace Ha.InformationBase.Apply;
 
 /// <summary>Changes of one-time moves.</summary>
 internal static class MoveApply

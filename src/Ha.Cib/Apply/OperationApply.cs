@@ -1,6 +1,7 @@
 using System.Globalization;
+using Ha.InformationBase.Model;
 
-namespace Ha.InformationBase;
+namespace Ha.InformationBase.Apply;
 
 /// <summary>Changes of what agents shall do and did.</summary>
 internal static class OperationApply

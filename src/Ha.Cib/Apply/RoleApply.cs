@@ -1,4 +1,6 @@
-namespace Ha.InformationBase;
+using Ha.InformationBase.Model;
+
+namespace Ha.InformationBase.Apply;
 
 /// <summary>A role that was taken without being asked.</summary>
 internal static class RoleApply

@@ -1,7 +1,8 @@
 using System.Globalization;
+using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 
-namespace Ha.InformationBase;
+namespace Ha.InformationBase.Apply;
 
 /// <summary>Changes of tickets, which booth grants to one site at a time.</summary>
 internal static class TicketApply

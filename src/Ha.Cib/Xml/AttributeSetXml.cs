@@ -1,3 +1,5 @@
+using Ha.InformationBase.Model;
+
 namespace Ha.InformationBase.Xml;
 
 /// <summary>Blocks of names and values: cluster options, meta and instance attributes, utilization.</summary>

@@ -1,4 +1,4 @@
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.ConfigFile;
 
 namespace Ha.InformationBase.Xml;
 

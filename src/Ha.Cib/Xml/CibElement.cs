@@ -1,3 +1,5 @@
+using Ha.InformationBase.Model;
+
 namespace Ha.InformationBase.Xml;
 
 /// <summary>An element of a CIB as it was written: name, attributes and children in document order.</summary>

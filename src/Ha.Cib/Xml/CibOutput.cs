@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Xml;
+using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 

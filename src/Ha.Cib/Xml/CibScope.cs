@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ha.Hocon;
+using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 

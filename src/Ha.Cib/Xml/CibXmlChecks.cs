@@ -1,5 +1,6 @@
 using Ha.Hocon;
-using Ha.InformationBase.Tables;
+using Ha.InformationBase.ConfigFile.Tables;
+using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 

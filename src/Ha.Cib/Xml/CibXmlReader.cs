@@ -1,6 +1,7 @@
 using System.Xml;
 using Ha.Hocon;
-using Ha.InformationBase.Tables;
+using Ha.InformationBase.ConfigFile.Tables;
+using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 

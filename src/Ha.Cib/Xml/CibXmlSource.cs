@@ -1,5 +1,3 @@
-using Ha.Hocon;
-
 namespace Ha.InformationBase.Xml;
 
 /// <summary>Elements of an XML text that anyone may have written, one after the other and within bounds: no document

@@ -1,5 +1,6 @@
 using System.Text;
-using Ha.InformationBase.Tables;
+using Ha.InformationBase.ConfigFile.Tables;
+using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 

@@ -1,5 +1,6 @@
 using System.Xml;
 using Ha.Hocon;
+using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 

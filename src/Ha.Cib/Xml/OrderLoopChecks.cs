@@ -1,4 +1,5 @@
 using Ha.Hocon;
+using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 

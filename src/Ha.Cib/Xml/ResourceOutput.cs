@@ -1,3 +1,5 @@
+using Ha.InformationBase.Model;
+
 namespace Ha.InformationBase.Xml;
 
 /// <summary>Resources and templates, written; <see cref="ResourceXml"/> reads them.</summary>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 

@@ -1,6 +1,6 @@
-using Ha.Actors.Link;
-using Ha.Engine.Members;
-using Ha.InformationBase;
+using Ha.Actors.Messaging;
+using Ha.Engine.Membership;
+using Ha.InformationBase.Model;
 
 namespace Ha.Engine.Views;
 

@@ -1,4 +1,4 @@
-using Ha.Actors.Link;
+using Ha.Actors.Messaging;
 
 namespace Ha.Engine.Views;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using Ha.Actors.Link;
-using Ha.InformationBase;
+using Ha.Actors.Messaging;
+using Ha.InformationBase.Model;
 
 namespace Ha.Engine.Views;
 

@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Net.Sockets;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Resources.Database.Workload;
 using MySqlConnector;
 
-namespace Ha.Resources.Mariadb.Workload;
+namespace Ha.Mariadb.Workload;
 
 /// <summary>One client: a connection of its own, made anew whenever it breaks.</summary>
 /// <param name="plan">What the run does.</param>

@@ -1,9 +1,8 @@
 using System.Globalization;
-using Ha.InformationBase;
 using Ha.Resources.Database.Workload;
 using MySqlConnector;
 
-namespace Ha.Resources.Mariadb.Workload;
+namespace Ha.Mariadb.Workload;
 
 /// <summary>A run against MariaDB or MySQL: makes the table, runs the clients, reads what is there.</summary>
 public static class MariadbWorkload

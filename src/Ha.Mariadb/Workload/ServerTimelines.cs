@@ -1,7 +1,7 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Resources.Database.Workload;
 
-namespace Ha.Resources.Mariadb.Workload;
+namespace Ha.Mariadb.Workload;
 
 /// <summary>An attempt, and what its answer said of the server.</summary>
 /// <param name="Attempt">As every kind of client has it, without a timeline.</param>

@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
-using Ha.Node.Hosting;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
+using Ha.Node.Events;
 
 namespace Ha.Node.Alerts;
 

@@ -1,6 +1,6 @@
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
-using Ha.Node.Hosting;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
+using Ha.Node.Events;
 
 namespace Ha.Node.Alerts;
 

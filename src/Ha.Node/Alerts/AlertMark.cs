@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 
 namespace Ha.Node.Alerts;
 

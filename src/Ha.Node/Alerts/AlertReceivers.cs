@@ -1,9 +1,8 @@
 using System.Globalization;
 using Ha.Hocon;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
-using Ha.Resources;
-using Ha.Resources.Alerts;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Secrets;
 
 namespace Ha.Node.Alerts;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
 
 namespace Ha.Node.Alerts;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
-using Ha.InformationBase;
+using Ha.Api;
+using Ha.InformationBase.Model;
 
 namespace Ha.Node.Alerts;
 
@@ -46,7 +47,7 @@ internal sealed record AlertNotice(
             ("nodeid", nodeId),
             ("node_sequence", Text(sequence)),
             (Recipients, recipient),
-            ("version", Commands.QueryCommands.ProgramVersion()),
+            ("version", NodeBuild.Version),
             ("timestamp", TimePattern.Show(alert.TimestampFormat, at.ToLocalTime())),
             ("timestamp_epoch", Text(at.ToUnixTimeSeconds())),
             ("timestamp_usec", Text(at.Ticks % TimeSpan.TicksPerSecond / TimeSpan.TicksPerMicrosecond)),

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
 using Ha.Hocon;
-using Ha.InformationBase;
 using MailKit;
 using MailKit.Net.Smtp;
 using MailKit.Security;

@@ -1,6 +1,6 @@
 using System.Net.Http.Headers;
 using System.Text.Json;
-using Ha.Node.Api;
+using Ha.Api.Replies;
 
 namespace Ha.Node.Alerts;
 
@@ -28,7 +28,7 @@ internal sealed class WebhookReceiver : IAlertReceiver, IDisposable
         }
 
         using var content = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(
-            AlertReply.Of(notice), ReplyJson.Compact.AlertReply));
+            ReplyOf(notice), ReplyJson.Compact.AlertReply));
         content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
         using var request = new HttpRequestMessage(HttpMethod.Post, address) { Content = content };
         request.Headers.Add("Idempotency-Key", notice.Id);
@@ -75,4 +75,16 @@ internal sealed class WebhookReceiver : IAlertReceiver, IDisposable
             _client.Value.Dispose();
         }
     }
+
+    internal static AlertReply ReplyOf(AlertNotice notice) => new()
+    {
+        Id = notice.Id,
+        Cluster = notice.Cluster,
+        At = ReplyTime.Of(notice.At),
+        Kind = notice.Happened.Kind,
+        Node = notice.Happened.Node,
+        Text = AlertText.Of(notice.Happened),
+        Details = notice.Happened.Details.ToDictionary(pair => pair.Key, pair => pair.Value, StringComparer.Ordinal),
+        Next = AlertText.Next(notice.Happened),
+    };
 }

@@ -1,8 +1,8 @@
 using Akka.Event;
-using Ha.Actors.Cluster;
+using Ha.Actors.Replication;
 using Ha.Hocon;
-using Ha.InformationBase;
-using Ha.Node.Hosting;
+using Ha.InformationBase.Model;
+using Ha.Node.Events;
 
 namespace Ha.Node.Api;
 

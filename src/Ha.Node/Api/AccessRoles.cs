@@ -1,4 +1,5 @@
-using Ha.InformationBase;
+using Ha.Api;
+using Ha.InformationBase.Model;
 
 namespace Ha.Node.Api;
 

@@ -1,5 +1,6 @@
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
 
 namespace Ha.Node.Api;
 

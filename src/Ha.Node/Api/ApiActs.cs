@@ -1,8 +1,12 @@
 using System.Globalization;
 using System.Text.Json;
-using Ha.InformationBase;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.Cli;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
 using Ha.Node.Commands;
-using Ha.Node.Views;
 using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Api;

@@ -1,3 +1,4 @@
+using Ha.Api;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 

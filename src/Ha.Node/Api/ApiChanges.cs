@@ -1,16 +1,15 @@
 using System.Text;
-using Ha.Actors.Cluster;
-using Ha.Hocon;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
+using Ha.Actors.Replication;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.Cli.CrmTools;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml.Import;
-using Ha.Node.Commands;
-using Ha.Node.Hosting;
-using Ha.Node.Pacemaker;
-using Ha.Node.Views;
 using Ha.Policy;
 using Microsoft.AspNetCore.Http;
-using Ha.Resources.BuiltIn;
 
 namespace Ha.Node.Api;
 
@@ -100,7 +99,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             return;
         }
 
-        var file = ClusterFileReader.Read([("cluster.conf", body)], agents: BuiltInAgents.FileChecks);
+        var file = ClusterFileReader.Read([("cluster.conf", body)], agents: BuiltInAgents.Catalog.FileRules);
         if (file.Configuration is not { } configuration)
         {
             await ApiServer.Write(

@@ -1,8 +1,8 @@
 using System.Text;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
+using Ha.Api.Replies;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Microsoft.AspNetCore.Http;
-using Ha.Resources.BuiltIn;
 
 namespace Ha.Node.Api;
 
@@ -28,5 +28,5 @@ internal sealed class ApiClusterFile(INodeGateway node)
 
     // One that includes others, or takes names from somebody's environment, says something else here.
     private static bool IsWhole(string text) => text.Length > 0
-        && ClusterFileReader.ReadText(text, agents: BuiltInAgents.FileChecks).Configuration is not null;
+        && ClusterFileReader.ReadText(text, agents: BuiltInAgents.Catalog.FileRules).Configuration is not null;
 }

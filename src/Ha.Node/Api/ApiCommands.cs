@@ -1,5 +1,7 @@
 using System.Globalization;
 using System.Text;
+using Ha.Api;
+using Ha.Cli;
 using Ha.Node.Commands;
 using Microsoft.AspNetCore.Http;
 

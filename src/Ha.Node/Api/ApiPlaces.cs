@@ -1,3 +1,4 @@
+using Ha.Api;
 using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Api;

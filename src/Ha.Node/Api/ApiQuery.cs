@@ -1,5 +1,5 @@
 using System.Globalization;
-using Ha.Node.Commands;
+using Ha.Api;
 using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Api;
@@ -26,7 +26,7 @@ internal sealed class ApiQuery(IQueryCollection query)
             return number;
         }
 
-        Fail($"{name} is '{Arguments.Printable(text)}'; write a whole number up to {MaxNumber}");
+        Fail($"{name} is '{UserText.Printable(text)}'; write a whole number up to {MaxNumber}");
         return null;
     }
 
@@ -40,7 +40,7 @@ internal sealed class ApiQuery(IQueryCollection query)
             case "true":
                 return true;
             case var text:
-                Fail($"{name} is '{Arguments.Printable(text)}'; write true or false");
+                Fail($"{name} is '{UserText.Printable(text)}'; write true or false");
                 return false;
         }
     }

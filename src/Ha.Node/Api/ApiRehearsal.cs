@@ -2,7 +2,11 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
-using Ha.Node.Commands;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Cli;
+using Ha.Cli.Commands.Simulation;
+using Ha.Node.Events;
 using Ha.Node.Hosting;
 using Microsoft.AspNetCore.Http;
 

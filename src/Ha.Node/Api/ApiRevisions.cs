@@ -1,7 +1,8 @@
+using Ha.Api;
+using Ha.Api.Replies;
 using Ha.History;
-using Ha.InformationBase;
-using Ha.Node.Commands;
-using Ha.Node.Hosting;
+using Ha.InformationBase.Model;
+using Ha.Node.Events;
 using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Api;
@@ -23,7 +24,7 @@ internal sealed class ApiRevisions(INodeGateway node)
                 Revisions =
                 [
                     .. found.Items.OfType<PastRevision>().Select(item => new RevisionReply(
-                        item.Number, PastEvents.TextOf(item.At), item.Who, item.From, item.Why)),
+                        item.Number, ReplyTime.Of(item.At), item.Who, item.From, item.Why)),
                 ],
                 Trouble = found.Trouble.Length > 0 ? found.Trouble : null,
             },
@@ -43,8 +44,8 @@ internal sealed class ApiRevisions(INodeGateway node)
             await ApiServer.Refuse(
                 context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,
                 found.Trouble.Length > 0
-                    ? $"revision '{Arguments.Printable(name)}' cannot be looked for: {found.Trouble}"
-                    : $"{node.View.Self} has no revision '{Arguments.Printable(name)}'; those that it has: ha history")
+                    ? $"revision '{UserText.Printable(name)}' cannot be looked for: {found.Trouble}"
+                    : $"{node.View.Self} has no revision '{UserText.Printable(name)}'; those that it has: ha history")
                 .ConfigureAwait(false);
             return;
         }

@@ -1,10 +1,11 @@
 using System.Globalization;
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
-using Ha.Node.Commands;
-using Ha.Node.Hosting;
+using Ha.Actors.Replication;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.InformationBase.Model;
+using Ha.Node.Events;
 using Ha.Node.Metrics;
-using Ha.Node.Views;
 using Ha.Policy;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;

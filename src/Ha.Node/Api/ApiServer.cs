@@ -1,14 +1,16 @@
 using System.Runtime.InteropServices;
 using System.Text.Json.Serialization.Metadata;
-using Ha.InformationBase;
-using Ha.Node.Commands;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Cli;
+using Ha.InformationBase.Model;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Ha.Node.Api;
@@ -111,7 +113,7 @@ internal sealed partial class ApiServer : IAsyncDisposable
     /// <summary>Path of the socket that this request came in at.</summary>
     internal static string SocketOf(HttpContext context) =>
         context.Features.Get<IConnectionItemsFeature>()?.Items[Doorkeeper.SocketItem] as string
-            ?? CommandTree.DefaultSocket;
+            ?? CommandRoot.DefaultSocket;
 
     /// <summary>The role of whoever made this request, by the configuration of now.</summary>
     internal static AccessRole RoleOf(HttpContext context, Configuration configuration) =>
@@ -152,7 +154,7 @@ internal sealed partial class ApiServer : IAsyncDisposable
             return;
         }
 
-        var (method, path) = (context.Request.Method, Arguments.Printable(context.Request.Path.Value ?? ""));
+        var (method, path) = (context.Request.Method, UserText.Printable(context.Request.Path.Value ?? ""));
         if (context.Response.HasStarted || context.Response.ContentType is not null)
         {
             return;
@@ -168,7 +170,7 @@ internal sealed partial class ApiServer : IAsyncDisposable
             case StatusCodes.Status405MethodNotAllowed:
                 await Refuse(
                     context, StatusCodes.Status405MethodNotAllowed, ExitCode.Usage,
-                    $"{path} does not take {Arguments.Printable(method)}; it takes {context.Response.Headers.Allow}")
+                    $"{path} does not take {UserText.Printable(method)}; it takes {context.Response.Headers.Allow}")
                     .ConfigureAwait(false);
                 break;
         }

@@ -1,9 +1,8 @@
 using System.Text;
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
-using Ha.Node.Commands;
-using Ha.Node.Hosting;
-using Ha.Node.Pacemaker;
+using Ha.Actors.Replication;
+using Ha.Api;
+using Ha.Cli.CrmTools;
+using Ha.InformationBase.Model;
 using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Api;
@@ -58,6 +57,7 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
                 view.Epoch is EpochState.Active or EpochState.Inactive { IsQuorate: true },
                 resource.Length > 0 ? resource : null)
             {
+                Agents = () => BuiltInAgents.Catalog,
                 Now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds(),
             };
             var step = decide(scene);

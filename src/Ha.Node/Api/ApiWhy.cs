@@ -1,8 +1,9 @@
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
-using Ha.Node.Commands;
-using Ha.Node.Hosting;
-using Ha.Node.Views;
+using Ha.Actors.Replication;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.InformationBase.Model;
+using Ha.Node.Events;
 using Ha.Policy;
 using Microsoft.AspNetCore.Http;
 
@@ -46,7 +47,7 @@ internal sealed class ApiWhy(INodeGateway node, PlanMemory plans, Func<long> now
             return;
         }
 
-        var text = PastEvents.TextOf(moment);
+        var text = ReplyTime.Of(moment);
         var events = await new EventFilter(null, null, null, null, moment - s_before)
             .Find(node, 0, context.RequestAborted).ConfigureAwait(false);
         await Write(

@@ -1,8 +1,8 @@
-using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
-using Ha.InformationBase;
-using Ha.Node.Commands;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.InformationBase.Model;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 
@@ -13,7 +13,7 @@ namespace Ha.Node.Api;
 /// <param name="accounts">Users and groups.</param>
 /// <param name="ownUserId">The node's own user, who may.</param>
 /// <param name="log">Is told who was turned away; null for nobody.</param>
-internal sealed partial class Doorkeeper(IAccounts accounts, int ownUserId, AccessLog? log = null)
+internal sealed class Doorkeeper(IAccounts accounts, int ownUserId, AccessLog? log = null)
 {
     /// <summary>Where a connection keeps its <see cref="PeerCredentials"/>.</summary>
     public const string PeerItem = "peer";
@@ -24,14 +24,11 @@ internal sealed partial class Doorkeeper(IAccounts accounts, int ownUserId, Acce
     /// <summary>Where it keeps the path that it came in at.</summary>
     public const string SocketItem = "socket";
 
-    /// <summary>The user that this program runs as.</summary>
-    public static int OwnUserId => (int)Geteuid();
-
     private readonly Lock _gate = new();
     private readonly Dictionary<int, int> _open = [];
 
     /// <summary>As root, the node's own user and the members of haclient may.</summary>
-    public static Doorkeeper OfHost(AccessLog? log = null) => new(new FileAccounts(), OwnUserId, log);
+    public static Doorkeeper OfHost(AccessLog? log = null) => new(new FileAccounts(), PeerCredentials.OwnUserId, log);
 
     /// <summary>Lets a connection in, or refuses it and closes it.</summary>
     public async Task Admit(ConnectionContext connection, ConnectionDelegate next)
@@ -107,7 +104,4 @@ internal sealed partial class Doorkeeper(IAccounts accounts, int ownUserId, Acce
         await connection.Transport.Output.WriteAsync(body).ConfigureAwait(false);
         await connection.Transport.Output.CompleteAsync().ConfigureAwait(false);
     }
-
-    [LibraryImport("libc", EntryPoint = "geteuid")]
-    private static partial uint Geteuid();
 }

@@ -1,5 +1,6 @@
+using Ha.Api.Replies;
 using Ha.History;
-using Ha.Node.Hosting;
+using Ha.Node.Events;
 
 namespace Ha.Node.Api;
 
@@ -14,7 +15,7 @@ internal sealed record EventFilter(
     public async Task<EventsReply> Find(INodeGateway node, long after, CancellationToken cancel)
     {
         var known = node.EventsAfter(0);
-        var since = Since is { } from ? PastEvents.TextOf(from) : "";
+        var since = Since is { } from ? ReplyTime.Of(from) : "";
         var latest = known.Where(item => item.Number > after).ToList();
         var found = latest.Where(item => Passes(item) && string.CompareOrdinal(item.At, since) >= 0).ToList();
 

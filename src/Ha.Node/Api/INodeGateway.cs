@@ -1,7 +1,8 @@
-using Ha.Actors.Cluster;
+using Ha.Actors.Replication;
+using Ha.Api.Replies;
 using Ha.History;
-using Ha.InformationBase;
-using Ha.Resources.Groups;
+using Ha.InformationBase.Model;
+using Ha.Resources.Linux.Cgroups;
 
 namespace Ha.Node.Api;
 
@@ -24,7 +25,7 @@ internal interface INodeGateway
     IReadOnlyList<EventReply> EventsAfter(long after);
 
     /// <summary>Looks into the node's history.</summary>
-    /// <param name="stream">One of <see cref="Hosting.PastStreams"/>.</param>
+    /// <param name="stream">One of <see cref="Ha.Node.Events.PastStreams"/>.</param>
     /// <param name="query">What is wanted.</param>
     /// <param name="cancel">Ends the waiting.</param>
     Task<HistoryAnswer> Past(string stream, HistoryQuery query, CancellationToken cancel);

@@ -1,4 +1,4 @@
-using Ha.Actors.Cluster;
+using Ha.Actors.Replication;
 using Ha.Policy;
 
 namespace Ha.Node.Api;

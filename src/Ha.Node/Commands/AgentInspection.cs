@@ -1,11 +1,11 @@
 using Ha.Hocon;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Ha.Node.Hosting;
-using Ha.Resources.BuiltIn;
-using Ha.Resources;
+using Ha.Node.Settings;
+using Ha.Resources.Agents.Metadata;
 using Ha.Resources.Fencing;
-using Ha.Resources.Metadata;
+using Ha.Resources.Secrets;
 
 namespace Ha.Node.Commands;
 
@@ -29,7 +29,7 @@ internal static class AgentInspection
         var primitives = Primitives(configuration).Where(primitive =>
             primitive.Agent is { } agent && !FencingDevices.IsWatchdog(agent)).ToList();
         var known = await Ask(primitives, settings, cancel).ConfigureAwait(false);
-        var secrets = SecretCommands.StoreOf(settings);
+        var secrets = settings.OpenSecrets();
         var found = primitives
             .SelectMany(primitive => Judge(primitive, known[primitive.Agent!]).Concat(Missing(primitive, secrets)))
             .ToList();
@@ -56,7 +56,7 @@ internal static class AgentInspection
 
         foreach (var primitive in primitives)
         {
-            if (BuiltInAgents.Find(primitive.Agent)?.InspectHost is not { } inspect)
+            if (BuiltInAgents.Catalog.Find(primitive.Agent)?.InspectHost is not { } inspect)
             {
                 continue;
             }
@@ -106,7 +106,7 @@ internal static class AgentInspection
         var descriptions = new AgentDescriptions(
             settings.OcfRoot, settings.FenceFolder, settings.InitFolder, settings.RunFolder)
         {
-            BuiltIn = agent => BuiltInAgents.Find(agent)?.Metadata,
+            BuiltIn = agent => BuiltInAgents.Catalog.Find(agent)?.Metadata,
         };
         var known = new Dictionary<AgentName, AgentDescription>();
         foreach (var chunk in primitives.Select(primitive => primitive.Agent!).Distinct().Chunk(AtOnce))

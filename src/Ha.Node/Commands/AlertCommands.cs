@@ -1,8 +1,9 @@
 using System.CommandLine;
-using Ha.InformationBase;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Cli;
+using Ha.InformationBase.Model;
 using Ha.Node.Alerts;
-using Ha.Node.Api;
-using Ha.Node.Hosting;
 
 namespace Ha.Node.Commands;
 
@@ -19,7 +20,7 @@ internal static class AlertCommands
         {
             name,
         };
-        test.SetAction((parsed, cancel) => Test(CommandTree.InvocationOf(parsed), parsed.GetValue(name), cancel));
+        test.SetAction((parsed, cancel) => Test(CommandRoot.InvocationOf(parsed), parsed.GetValue(name), cancel));
         root.Add(new Command("alerts", "Who is told of events, and does it work") { test });
     }
 
@@ -49,7 +50,7 @@ internal static class AlertCommands
             return code;
         }
 
-        using var receivers = new AlertReceivers(SecretCommands.StoreOf(settings), call.Error.WriteLine);
+        using var receivers = new AlertReceivers(settings.OpenSecrets(), call.Error.WriteLine);
         var reply = await Tell(
             receivers, alerts.Where(alert => name is null || alert.Id == name), cib, state.Node, cancel)
             .ConfigureAwait(false);
@@ -75,6 +76,6 @@ internal static class AlertCommands
     }
 
     private static string TextOf(AlertTestReply reply) => string.Concat(reply.Results.Select(result =>
-        $"{(result.Trouble.Length == 0 ? "✔" : "✘")} {result.Alert,-16} {Arguments.Printable(result.Recipient)}"
-            .TrimEnd() + (result.Trouble.Length == 0 ? "\n" : $"  {Arguments.Printable(result.Trouble)}\n")));
+        $"{(result.Trouble.Length == 0 ? "✔" : "✘")} {result.Alert,-16} {UserText.Printable(result.Recipient)}"
+            .TrimEnd() + (result.Trouble.Length == 0 ? "\n" : $"  {UserText.Printable(result.Trouble)}\n")));
 }

@@ -1,7 +1,8 @@
 using System.CommandLine;
-using Ha.InformationBase;
-using Ha.Node.Api;
-using Ha.Node.Hosting;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Cli;
+using Ha.Cli.Commands.Changes;
 
 namespace Ha.Node.Commands;
 
@@ -28,8 +29,8 @@ internal static class BackupCommands
         var command = new Command("backup", "Keep the cluster's configuration, and this host's files and secrets") { file };
         command.SetAction(async (parsed, cancel) =>
         {
-            var call = CommandTree.InvocationOf(parsed);
-            if (Doorkeeper.OwnUserId != 0)
+            var call = CommandRoot.InvocationOf(parsed);
+            if (PeerCredentials.OwnUserId != 0)
             {
                 // Others are shown a configuration without its passwords.
                 return call.Fail(ExitCode.NotPermitted, "a backup holds every password: it needs root");
@@ -77,7 +78,7 @@ internal static class BackupCommands
         flags.AddTo(command);
         command.SetAction(async (parsed, cancel) =>
         {
-            var call = CommandTree.InvocationOf(parsed);
+            var call = CommandRoot.InvocationOf(parsed);
             var path = parsed.GetRequiredValue(file);
             byte[] bytes;
             try

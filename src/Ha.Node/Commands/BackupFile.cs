@@ -1,8 +1,7 @@
 using System.Formats.Tar;
 using System.Text;
 using Ha.Hocon;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.Model;
 
 namespace Ha.Node.Commands;
 

@@ -2,13 +2,16 @@ using System.CommandLine;
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Text;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Cli;
 using Ha.Engine;
-using Ha.Engine.Wire;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
-using Ha.Node.Api;
+using Ha.Engine.Transport;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Ha.Node.Hosting;
-using Ha.Resources.Systemd;
+using Ha.Node.Settings;
+using Ha.Resources.Agents.Systemd;
 
 namespace Ha.Node.Commands;
 
@@ -43,7 +46,7 @@ internal static class ClusterCommands
         var addresses = cut < 0 ? [] : text[(cut + 1)..].Split(',');
         var read = addresses.Select(address => IPAddress.TryParse(address, out var ip) ? ip : null).ToList();
         return read.Count == 0 || read.Contains(null)
-            ? (null, $"'{Arguments.Printable(text)}' is no node; write NAME=ADDRESS, such as n1=10.0.0.11, with an address for each "
+            ? (null, $"'{UserText.Printable(text)}' is no node; write NAME=ADDRESS, such as n1=10.0.0.11, with an address for each "
                 + "network: n1=10.0.0.11,10.1.0.11")
             : (new EngineNode(0, name, 1, read.OfType<IPAddress>().ToValueList()), "");
     }
@@ -98,7 +101,7 @@ internal static class ClusterCommands
         var command = new Command("make", "Make a cluster that begins on this host") { nodes, port, config };
         command.SetAction(async (parsed, cancel) =>
         {
-            var call = CommandTree.InvocationOf(parsed);
+            var call = CommandRoot.InvocationOf(parsed);
             var (code, settings) = RunCommand.ReadFile(call, parsed.GetValue(config));
             if (settings is null)
             {
@@ -178,7 +181,7 @@ internal static class ClusterCommands
         var command = new Command("join", "Join a cluster with this host") { text, config };
         command.SetAction(async (parsed, cancel) =>
         {
-            var call = CommandTree.InvocationOf(parsed);
+            var call = CommandRoot.InvocationOf(parsed);
             var (code, settings) = RunCommand.ReadFile(call, parsed.GetValue(config));
             if (settings is null)
             {

@@ -1,10 +1,12 @@
 using System.CommandLine;
-using Ha.InformationBase;
-using Ha.Node.Api;
-using Ha.Node.Hosting;
-using Ha.Node.Views;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.Cli;
+using Ha.Cli.Text;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents.Metadata;
 using Ha.Resources.Fencing;
-using Ha.Resources.Metadata;
 
 namespace Ha.Node.Commands;
 
@@ -87,7 +89,7 @@ internal static class FenceCommands
             }
 
             var test = new FenceTest(
-                new FenceAgents(settings.FenceFolder, SecretCommands.StoreOf(settings)),
+                new FenceAgents(settings.FenceFolder, settings.OpenSecrets()),
                 new AgentDescriptions(settings.OcfRoot, settings.FenceFolder, settings.InitFolder, settings.RunFolder));
             var reply = await test.Run(found.Cib.Configuration, only, found.Self, found.Online, cancel)
                 .ConfigureAwait(false);
@@ -101,7 +103,7 @@ internal static class FenceCommands
         ParseResult parsed, Argument<string> node, Option<string>? file, CancellationToken cancel,
         Func<Invocation, Found, string?, Task<int>> work)
     {
-        var call = CommandTree.InvocationOf(parsed);
+        var call = CommandRoot.InvocationOf(parsed);
         var (found, code) = file is not null && parsed.GetValue(file) is { } path
             ? InFile(call, path)
             : await InCluster(call, cancel).ConfigureAwait(false);
@@ -114,7 +116,7 @@ internal static class FenceCommands
 
     private static (Found? Found, int Code) InFile(Invocation call, string path)
     {
-        var input = ClusterFileInput.Read(path, null);
+        var input = ClusterFileInput.Read(path, null, call.Root.Agents);
         if (input.File is not { } read)
         {
             return (null, call.Fail(ExitCode.BadData, input.Error));
@@ -122,7 +124,7 @@ internal static class FenceCommands
 
         if (read.Configuration is not { } configuration)
         {
-            CheckView.Print(call, path, read.Diagnostics, always: true);
+            DiagnosticsText.Print(call, path, read.Diagnostics, always: true);
             return (null, ExitCode.BadConfiguration);
         }
 

@@ -1,9 +1,8 @@
-using Ha.InformationBase;
-using Ha.Node.Api;
-using Ha.Node.Views;
-using Ha.Resources;
+using Ha.Api.Replies;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.Metadata;
 using Ha.Resources.Fencing;
-using Ha.Resources.Metadata;
 
 namespace Ha.Node.Commands;
 

@@ -1,13 +1,16 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text;
-using Ha.Hocon;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.Cli;
+using Ha.Cli.Commands.Changes;
+using Ha.Cli.Text;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml.Import;
-using Ha.Node.Api;
-using Ha.Node.Hosting;
-using Ha.Node.Views;
+using Ha.Node.Settings;
 
 namespace Ha.Node.Commands;
 
@@ -57,14 +60,14 @@ internal static class FileCommands
         };
         command.SetAction(async (parsed, cancel) =>
         {
-            var call = CommandTree.InvocationOf(parsed);
+            var call = CommandRoot.InvocationOf(parsed);
             if (parsed.GetValue(node))
             {
                 return CheckNode(call, parsed.GetValue(file) ?? NodeFile.DefaultPath);
             }
 
             var path = parsed.GetValue(file) ?? DefaultFile;
-            var input = ClusterFileInput.Read(path, parsed.GetValue(allow));
+            var input = ClusterFileInput.Read(path, parsed.GetValue(allow), call.Root.Agents);
             if (input.File is not { } read)
             {
                 return call.Fail(ExitCode.BadData, input.Error);
@@ -92,7 +95,7 @@ internal static class FileCommands
         }
 
         var (settings, diagnostics) = NodeFile.Read(Path.GetFileName(path), bytes, new NodeSettings());
-        CheckView.Print(call, path, diagnostics, always: true, "; next: systemctl restart ha");
+        DiagnosticsText.Print(call, path, diagnostics, always: true, "; next: systemctl restart ha");
         return settings is null ? ExitCode.BadConfiguration : ExitCode.Ok;
     }
 
@@ -103,9 +106,9 @@ internal static class FileCommands
         var command = new Command("diff", "What a cluster file would change") { file, allow };
         command.SetAction(async (parsed, cancel) =>
         {
-            var call = CommandTree.InvocationOf(parsed);
+            var call = CommandRoot.InvocationOf(parsed);
             var path = parsed.GetValue(file) ?? DefaultFile;
-            var input = ClusterFileInput.Read(path, parsed.GetValue(allow));
+            var input = ClusterFileInput.Read(path, parsed.GetValue(allow), call.Root.Agents);
             var (code, read) = await Load(call, path, input, agents: false, cancel).ConfigureAwait(false);
             if (read?.Configuration is not { } configuration)
             {
@@ -152,9 +155,9 @@ internal static class FileCommands
         flags.AddTo(command);
         command.SetAction(async (parsed, cancel) =>
         {
-            var call = CommandTree.InvocationOf(parsed);
+            var call = CommandRoot.InvocationOf(parsed);
             var path = parsed.GetValue(file) ?? DefaultFile;
-            var input = ClusterFileInput.Read(path, parsed.GetValue(allow));
+            var input = ClusterFileInput.Read(path, parsed.GetValue(allow), call.Root.Agents);
             var (code, read) = await Load(call, path, input, !parsed.GetValue(noAgents), cancel).ConfigureAwait(false);
             if (read?.Configuration is not { } configuration)
             {
@@ -216,9 +219,6 @@ internal static class FileCommands
         return read.HasErrors ? (ExitCode.BadConfiguration, null) : (ExitCode.Ok, read);
     }
 
-    /// <summary>Reads a cluster file and its drop-ins; null when it cannot be read at all.</summary>
-    internal static ClusterFile? Read(string path, string[]? allow) => ClusterFileInput.Read(path, allow).File;
-
     private static void Report(Invocation call, string path, ClusterFile read, bool always) =>
-        CheckView.Print(call, path, read.Diagnostics, always, $"; next: ha apply {path} --dry-run");
+        DiagnosticsText.Print(call, path, read.Diagnostics, always, $"; next: ha apply {path} --dry-run");
 }

@@ -1,8 +1,11 @@
 using System.CommandLine;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Cli;
 using Ha.Engine;
-using Ha.InformationBase;
-using Ha.Node.Api;
+using Ha.InformationBase.Model;
 using Ha.Node.Hosting;
+using Ha.Node.Settings;
 
 namespace Ha.Node.Commands;
 
@@ -82,7 +85,7 @@ internal static class MembershipCommands
         ParseResult parsed, Option<string> config,
         Func<Invocation, NodeSettings, NodeList, EngineNode, StatusReply, int> change, CancellationToken cancel)
     {
-        var call = CommandTree.InvocationOf(parsed);
+        var call = CommandRoot.InvocationOf(parsed);
         var (code, settings) = RunCommand.ReadFile(call, parsed.GetValue(config));
         if (settings is null)
         {

@@ -1,8 +1,11 @@
 using System.CommandLine;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Ha.Api;
+using Ha.Cli;
+using Ha.Cli.Text;
 using Ha.Node.Hosting;
-using Ha.Node.Views;
+using Ha.Node.Settings;
 
 namespace Ha.Node.Commands;
 
@@ -24,7 +27,7 @@ internal static class RunCommand
         };
         command.SetAction(async (parsed, cancel) =>
         {
-            var call = CommandTree.InvocationOf(parsed);
+            var call = CommandRoot.InvocationOf(parsed);
             var (code, read) = ReadFile(call, parsed.GetValue(config));
             if (read is not { } file)
             {
@@ -64,7 +67,7 @@ internal static class RunCommand
         }
 
         var (settings, diagnostics) = NodeFile.Read(Path.GetFileName(name), bytes, defaults);
-        CheckView.Print(call, name, diagnostics, settings is null);
+        DiagnosticsText.Print(call, name, diagnostics, settings is null);
         return (settings is null ? ExitCode.BadConfiguration : ExitCode.Ok, settings);
     }
 

@@ -1,7 +1,9 @@
 using System.CommandLine;
-using Ha.Node.Api;
-using Ha.Node.Hosting;
-using Ha.Resources;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Cli;
+using Ha.Node.Settings;
+using Ha.Resources.Secrets;
 
 namespace Ha.Node.Commands;
 
@@ -14,10 +16,6 @@ internal static class SecretCommands
     {
         Set(), List(), Remove(),
     });
-
-    /// <summary>The secrets of this host.</summary>
-    public static SecretStore StoreOf(NodeSettings settings) => new(
-        Path.Combine(settings.StateFolder, "secrets"), Environment.GetEnvironmentVariable("CREDENTIALS_DIRECTORY"));
 
     // The cluster's own names are no secrets'.
     private static Argument<string> Name(string description)
@@ -75,14 +73,14 @@ internal static class SecretCommands
 
     private static int InStore(ParseResult parsed, Option<string> state, Func<Invocation, SecretStore, int> work)
     {
-        var call = CommandTree.InvocationOf(parsed);
+        var call = CommandRoot.InvocationOf(parsed);
         if (parsed.GetValue(state) is { } folder)
         {
-            return work(call, StoreOf(new NodeSettings { StateFolder = folder }));
+            return work(call, new NodeSettings { StateFolder = folder }.OpenSecrets());
         }
 
         var (code, settings) = RunCommand.ReadFile(call, null);
-        return settings is null ? code : work(call, StoreOf(settings));
+        return settings is null ? code : work(call, settings.OpenSecrets());
     }
 
     private static int Show(Invocation call, SecretStore store, Func<SecretsReply, string> text)

@@ -1,7 +1,10 @@
 using System.CommandLine;
 using System.Globalization;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Cli;
 using Ha.Node.Api;
-using Ha.Node.Page;
+using Ha.Node.Web;
 
 namespace Ha.Node.Commands;
 
@@ -132,7 +135,7 @@ internal static class TokenCommands
 
     private static int InFile(ParseResult parsed, Option<string> state, Func<Invocation, PageTokens, int> work)
     {
-        var call = CommandTree.InvocationOf(parsed);
+        var call = CommandRoot.InvocationOf(parsed);
         var folder = parsed.GetValue(state);
         if (folder is null)
         {

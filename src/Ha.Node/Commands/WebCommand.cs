@@ -3,8 +3,10 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Net.Sockets;
 using System.Security.Cryptography;
-using Ha.Node.Api;
-using Ha.Node.Page;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Cli;
+using Ha.Node.Web;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Hosting;
 
@@ -34,7 +36,7 @@ internal static class WebCommand
         var command = new Command("web", "Open the cluster's page in a browser, until Ctrl-C") { port, stays, fingerprint };
         command.SetAction((parsed, cancel) =>
         {
-            var call = CommandTree.InvocationOf(parsed);
+            var call = CommandRoot.InvocationOf(parsed);
             return parsed.GetValue(fingerprint)
                 ? Task.FromResult(Tell(call))
                 : Serve(call, parsed.GetValue(port), parsed.GetValue(stays), cancel);

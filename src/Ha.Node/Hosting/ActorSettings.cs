@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
+using Ha.Node.Settings;
 
 namespace Ha.Node.Hosting;
 
@@ -13,12 +14,12 @@ internal static class ActorSettings
         akka {
           loggers = ["Ha.Node.Hosting.JournalLogger, ha"]
           stdout-logger-class = "Ha.Node.Hosting.JournalLogger, ha"
-          scheduler.implementation = "Ha.Actors.ClockScheduler, Ha.Actors"
+          scheduler.implementation = "Ha.Actors.Runtime.ClockScheduler, Ha.Actors"
           actor {
             provider = local
-            serializers.json = "Ha.Actors.RefusingSerializer, Ha.Actors"
+            serializers.json = "Ha.Actors.Runtime.RefusingSerializer, Ha.Actors"
             guardian-supervisor-strategy = "Akka.Actor.StoppingSupervisorStrategy"
-            default-mailbox.mailbox-type = "Ha.Actors.UrgentFirstMailbox, Ha.Actors"
+            default-mailbox.mailbox-type = "Ha.Actors.Runtime.UrgentFirstMailbox, Ha.Actors"
           }
           coordinated-shutdown {
             run-by-clr-shutdown-hook = off

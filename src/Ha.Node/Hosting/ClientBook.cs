@@ -1,5 +1,5 @@
 using System.Net;
-using Ha.Resources.Vip;
+using Ha.Resources.Agents.Vip;
 
 namespace Ha.Node.Hosting;
 

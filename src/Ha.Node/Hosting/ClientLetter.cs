@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Net;
-using Ha.Resources.Vip;
+using Ha.Resources.Agents.Vip;
 
 namespace Ha.Node.Hosting;
 

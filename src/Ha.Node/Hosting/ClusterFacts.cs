@@ -1,7 +1,7 @@
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
 using Ha.Node.Api;
-using Ha.Resources;
+using Ha.Resources.Agents;
 
 namespace Ha.Node.Hosting;
 

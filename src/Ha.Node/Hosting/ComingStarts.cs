@@ -1,8 +1,8 @@
-using Ha.Actors.Cluster;
 using Ha.Actors.Coordination;
-using Ha.InformationBase;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
 using Ha.Policy;
-using Ha.Resources.Groups;
+using Ha.Resources.Linux.Cgroups;
 
 namespace Ha.Node.Hosting;
 

@@ -1,6 +1,7 @@
 using Akka.Event;
-using Ha.Actors.Link;
+using Ha.Actors.Messaging;
 using Ha.Engine;
+using Ha.Node.Settings;
 
 namespace Ha.Node.Hosting;
 

@@ -1,7 +1,8 @@
+using Ha.Cli;
 using Ha.Engine;
-using Ha.Engine.Wire;
+using Ha.Engine.Transport;
 using Ha.Hocon;
-using Ha.Node.Commands;
+using Ha.Node.Settings;
 
 namespace Ha.Node.Hosting;
 

@@ -1,7 +1,8 @@
 using Ha.Actors.Fencing;
 using Ha.Hocon;
-using Ha.InformationBase;
-using Ha.Resources.Fencing;
+using Ha.InformationBase.Model;
+using Ha.Node.Settings;
+using Ha.Resources.Watchdog;
 
 namespace Ha.Node.Hosting;
 

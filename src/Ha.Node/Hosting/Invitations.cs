@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Security.Cryptography;
+using Ha.Cli;
 using Ha.Engine;
-using Ha.Engine.Wire;
-using Ha.InformationBase;
-using Ha.Node.Commands;
+using Ha.Engine.Transport;
+using Ha.InformationBase.Model;
 
 namespace Ha.Node.Hosting;
 

@@ -1,4 +1,5 @@
 using Akka.Event;
+using Ha.Resources.Linux;
 
 namespace Ha.Node.Hosting;
 

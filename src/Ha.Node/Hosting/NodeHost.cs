@@ -4,26 +4,31 @@ using Akka;
 using Akka.Actor;
 using Akka.Event;
 using Ha.Actors;
-using Ha.Actors.Cluster;
 using Ha.Actors.Coordination;
 using Ha.Actors.Execution;
-using Ha.Actors.Link;
+using Ha.Actors.Messaging;
+using Ha.Actors.Replication;
+using Ha.Actors.Runtime;
+using Ha.Api;
+using Ha.Api.Replies;
 using Ha.History;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Node.Alerts;
 using Ha.Node.Api;
-using Ha.Node.Commands;
+using Ha.Node.Events;
 using Ha.Node.Metrics;
-using Ha.Node.Page;
-using Ha.Node.Pacemaker;
-using Ha.Resources.BuiltIn;
-using Ha.Resources;
+using Ha.Node.Settings;
+using Ha.Node.Web;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.BuiltIn;
+using Ha.Resources.Agents.Lsb;
+using Ha.Resources.Agents.Ocf;
+using Ha.Resources.Agents.Systemd;
+using Ha.Resources.Agents.Vip;
 using Ha.Resources.Fencing;
-using Ha.Resources.Groups;
-using Ha.Resources.Lsb;
-using Ha.Resources.Ocf;
-using Ha.Resources.Systemd;
-using Ha.Resources.Vip;
+using Ha.Resources.Linux.Cgroups;
+using Ha.Resources.Secrets;
+using Ha.Resources.Watchdog;
 
 namespace Ha.Node.Hosting;
 
@@ -69,7 +74,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     private readonly ILoggingAdapter _log;
     private readonly IActorRef _node;
     private readonly string _incarnation = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
-    private readonly string _version = QueryCommands.ProgramVersion();
+    private readonly string _version = NodeBuild.Version;
     private readonly WatchdogKeeper? _watchdog;
     // When it was last seen to be in no epoch after it had been in one; 0 while it is in one.
     private long _inactiveAt = TimeProvider.System.GetTimestamp();
@@ -95,7 +100,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         _link = EngineChoice.LinkOf(settings, Say);
         View = new ReplicaView(
             settings.Name, Cib.Empty, new EpochState.Inactive("the node is starting", false, TimeSpan.Zero), 0, []);
-        var secrets = SecretCommands.StoreOf(settings);
+        var secrets = settings.OpenSecrets();
         _history = settings.HistoryEvents == 0 ? null : HistoryOf(settings, secrets);
         _exchange = _history is null ? null : ExchangeOf(_history);
         _warmUp = new WarmUp(() => View, Now);
@@ -120,7 +125,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
 
         var fenceAgents = new FenceAgents(settings.FenceFolder, secrets);
         _routerFacts = new RouterFacts(this, Now, TimeProvider.System, _incarnation);
-        _builtIn = BuiltInCalls.Of(BuiltInAgents.All, new AgentSurroundings
+        _builtIn = BuiltInCalls.Of(BuiltInAgents.Catalog.All, new AgentSurroundings
         {
             Facts = new ClusterFacts(this),
             Time = TimeProvider.System,

@@ -1,9 +1,9 @@
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
 using Ha.Node.Api;
 using Ha.Policy;
-using Ha.Resources.BuiltIn;
-using Ha.Resources.Vrrp.Cluster;
+using Ha.Resources.Agents.BuiltIn;
+using Ha.Vrrp.Cluster;
 
 namespace Ha.Node.Hosting;
 

@@ -1,5 +1,5 @@
-using Ha.Actors.Cluster;
 using Ha.Actors.Coordination;
+using Ha.Actors.Replication;
 
 namespace Ha.Node.Hosting;
 

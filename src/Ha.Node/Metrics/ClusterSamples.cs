@@ -1,8 +1,8 @@
 using System.Globalization;
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
-using Ha.Node.Api;
-using Ha.Node.Views;
+using Ha.Actors.Replication;
+using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.InformationBase.Model;
 using Ha.Policy;
 
 namespace Ha.Node.Metrics;

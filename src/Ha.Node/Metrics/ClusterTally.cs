@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
-using Ha.Node.Hosting;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
+using Ha.Node.Events;
 
 namespace Ha.Node.Metrics;
 

@@ -1,14 +1,14 @@
 using System.Diagnostics;
-using Ha.Actors.Cluster;
+using Ha.Actors.Replication;
+using Ha.Api;
+using Ha.Api.Views;
 using Ha.History;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Node.Alerts;
 using Ha.Node.Api;
-using Ha.Node.Commands;
-using Ha.Node.Hosting;
-using Ha.Node.Page;
-using Ha.Node.Pacemaker;
-using Ha.Node.Views;
+using Ha.Node.Events;
+using Ha.Node.Settings;
+using Ha.Node.Web;
 
 namespace Ha.Node.Metrics;
 
@@ -167,7 +167,7 @@ internal sealed class MetricsDesk : IAsyncDisposable
         }
 
         await _routers.AddTo(board, view.Self, cancel).ConfigureAwait(false);
-        board.Add(ClusterMetrics.Build, 1, ("node", view.Self), ("version", QueryCommands.ProgramVersion()));
+        board.Add(ClusterMetrics.Build, 1, ("node", view.Self), ("version", NodeBuild.Version));
         using var program = Process.GetCurrentProcess();
         board.Add(ClusterMetrics.Memory, program.WorkingSet64, ("node", view.Self));
         board.Add(ClusterMetrics.Processor, program.TotalProcessorTime.TotalSeconds, ("node", view.Self));

@@ -1,3 +1,4 @@
+using Ha.Node.Settings;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
 using OpenTelemetry.Metrics;

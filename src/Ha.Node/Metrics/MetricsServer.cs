@@ -1,7 +1,8 @@
 using System.Security.Cryptography;
+using Ha.Api;
 using Ha.Node.Api;
-using Ha.Node.Commands;
-using Ha.Node.Page;
+using Ha.Node.Settings;
+using Ha.Node.Web;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -41,7 +42,7 @@ internal sealed class MetricsServer : IAsyncDisposable
             await ApiServer.Refuse(
                 context, StatusCodes.Status400BadRequest, ExitCode.Usage,
                 query.Error.Length > 0 ? query.Error
-                    : $"format is '{Arguments.Printable(format)}'; write {MetricsDesk.ExporterFormat}, or leave it out").ConfigureAwait(false);
+                    : $"format is '{UserText.Printable(format)}'; write {MetricsDesk.ExporterFormat}, or leave it out").ConfigureAwait(false);
             return;
         }
 

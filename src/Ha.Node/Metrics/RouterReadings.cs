@@ -1,6 +1,5 @@
 using System.Text.Json;
-using Ha.Node.Vrrp;
-using Ha.Resources.Vrrp.Control;
+using Ha.Vrrp.Daemon;
 
 namespace Ha.Node.Metrics;
 

@@ -1,5 +1,5 @@
-using Ha.InformationBase;
-using Ha.Policy.Scheduling;
+using Ha.InformationBase.Model;
+using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Live;
 

@@ -1,6 +1,7 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Policy.Rules;
-using Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Actions;
+using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Live;
 

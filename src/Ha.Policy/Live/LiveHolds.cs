@@ -1,5 +1,6 @@
-using Ha.InformationBase;
-using Ha.Policy.Scheduling;
+using Ha.InformationBase.Model;
+using Ha.Policy.Scheduling.Explain;
+using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Live;
 

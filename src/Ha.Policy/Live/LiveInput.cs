@@ -1,7 +1,9 @@
 using System.Globalization;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Policy.Rules;
 using Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Placement;
+using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Live;
 

@@ -1,5 +1,7 @@
-using Ha.InformationBase;
-using Ha.Policy.Scheduling;
+using Ha.InformationBase.Model;
+using Ha.Policy.Scheduling.Explain;
+using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Live;
 

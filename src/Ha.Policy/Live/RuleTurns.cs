@@ -1,6 +1,6 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Policy.Rules;
-using Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Placement;
 
 namespace Ha.Policy.Live;
 

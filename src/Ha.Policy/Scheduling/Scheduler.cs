@@ -1,4 +1,9 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Policy.Scheduling.Actions;
+using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Ordering;
+using Ha.Policy.Scheduling.Placement;
+using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling;
 

@@ -1,9 +1,10 @@
 using System.Globalization;
 using System.Net.Sockets;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Resources.Database.Workload;
 using Npgsql;
 
-namespace Ha.Resources.Database.Workload;
+namespace Ha.Postgres.Workload;
 
 /// <summary>One client: a connection of its own, made anew whenever it breaks.</summary>
 /// <param name="door">How to connect.</param>

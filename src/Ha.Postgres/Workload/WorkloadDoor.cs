@@ -1,7 +1,8 @@
 using System.Net.Sockets;
+using Ha.Resources.Database.Workload;
 using Npgsql;
 
-namespace Ha.Resources.Database.Workload;
+namespace Ha.Postgres.Workload;
 
 /// <summary>The way of clients to the server that accepts writes. A server begins a process for everybody who comes,
 /// also for whom it turns away, and takes longer to end or to start for it: so one client looks for all, and the others

@@ -1,7 +1,8 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Resources.Database.Workload;
 using Npgsql;
 
-namespace Ha.Resources.Database.Workload;
+namespace Ha.Postgres.Workload;
 
 /// <summary>A run: many clients append and read while something happens to the servers; then the table is read, and the
 /// history is ready to be judged. Sources: the ways in which acknowledged writes are lost, and how to see it.</summary>

@@ -1,8 +1,8 @@
 using System.Globalization;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Resources.Database.Workload;
 
-namespace Ha.Resources.Redis.Workload;
+namespace Ha.Redis.Workload;
 
 /// <summary>One client: a connection of its own, made anew whenever it breaks. It waits for a replica after each write,
 /// as one must who wants to keep it.</summary>

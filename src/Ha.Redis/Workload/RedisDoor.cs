@@ -1,7 +1,8 @@
 using System.Globalization;
+using Ha.Resources.Agents;
 using Ha.Resources.Database.Workload;
 
-namespace Ha.Resources.Redis.Workload;
+namespace Ha.Redis.Workload;
 
 /// <summary>The way of clients to the server that accepts writes.</summary>
 /// <param name="plan">What the run does.</param>

@@ -1,4 +1,4 @@
-namespace Ha.Resources.Redis.Workload;
+namespace Ha.Redis.Workload;
 
 /// <summary>Numbers the histories that clients of one run met: a server begins one when it is promoted, and gives it a
 /// name. Whoever is still answered on an earlier one, after a later one was seen, was answered by an old

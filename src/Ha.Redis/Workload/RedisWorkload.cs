@@ -1,8 +1,9 @@
 using System.Globalization;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
 using Ha.Resources.Database.Workload;
 
-namespace Ha.Resources.Redis.Workload;
+namespace Ha.Redis.Workload;
 
 /// <summary>A run against Redis, where a write counts as acknowledged once WAIT 1 says that
 /// a replica has it.</summary>

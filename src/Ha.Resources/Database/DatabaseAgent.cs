@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
 
 namespace Ha.Resources.Database;
 

@@ -1,5 +1,3 @@
-using Ha.InformationBase;
-
 namespace Ha.Resources.Database;
 
 /// <summary>A server that may take its primary's place.</summary>

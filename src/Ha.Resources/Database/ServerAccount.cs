@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
+using Ha.Resources.Agents;
+using Ha.Resources.Linux.Processes;
 
 namespace Ha.Resources.Database;
 

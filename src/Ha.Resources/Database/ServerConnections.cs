@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Net;
-using Ha.Resources.Vip;
+using Ha.Resources.Linux.Rtnetlink;
 
 namespace Ha.Resources.Database;
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ha.Resources.Linux.Processes;
 
 namespace Ha.Resources.Database;
 

@@ -1,3 +1,5 @@
+using Ha.Resources.Agents;
+
 namespace Ha.Resources.Database;
 
 /// <summary>Who works on a server: one at a time. Between the orders of the policy engine somebody looks after it,

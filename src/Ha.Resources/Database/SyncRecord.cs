@@ -1,5 +1,5 @@
 using System.Globalization;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Database;
 

@@ -1,6 +1,9 @@
 using System.Text;
-using Ha.InformationBase;
-using Ha.Resources.Metadata;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.Metadata;
+using Ha.Resources.Linux.Processes;
+using Ha.Resources.Secrets;
 
 namespace Ha.Resources.Fencing;
 

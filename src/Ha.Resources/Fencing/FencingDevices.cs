@@ -1,5 +1,5 @@
 using System.Globalization;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Regex = System.Text.RegularExpressions.Regex;
 using RegexOptions = System.Text.RegularExpressions.RegexOptions;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using Ha.Actors.Link;
+using Ha.Actors.Messaging;
 using Ha.Engine.Views;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Engine;
 

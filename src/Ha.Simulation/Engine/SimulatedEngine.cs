@@ -1,5 +1,5 @@
-using Ha.Actors.Link;
-using Ha.InformationBase;
+using Ha.Actors.Messaging;
+using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Engine;
 

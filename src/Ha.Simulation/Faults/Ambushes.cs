@@ -1,7 +1,7 @@
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
-using Ha.Resources;
-using Ha.Simulation.Truth;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Simulation.Invariants;
 
 namespace Ha.Simulation.Faults;
 

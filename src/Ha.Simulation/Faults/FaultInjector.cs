@@ -1,7 +1,6 @@
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
-using Ha.Simulation.Hands;
-using Ha.Simulation.Truth;
+using Ha.InformationBase.Model;
+using Ha.Simulation.Fakes;
+using Ha.Simulation.Invariants;
 
 namespace Ha.Simulation.Faults;
 

@@ -3,7 +3,7 @@ using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Event;
 
-namespace Ha.Simulation;
+namespace Ha.Simulation.Programs;
 
 /// <summary>Named in the configuration: a program's clock, and its timers in the world's time.</summary>
 internal sealed class ProgramScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log)

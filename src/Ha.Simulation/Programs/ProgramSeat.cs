@@ -3,7 +3,7 @@ using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Dispatch;
 
-namespace Ha.Simulation;
+namespace Ha.Simulation.Programs;
 
 /// <summary>The actor system in which a program sits. What Akka makes from configuration by name finds the program
 /// here.</summary>
@@ -16,12 +16,12 @@ internal sealed class ProgramSeat : Setup
           loglevel = DEBUG
           stdout-loglevel = OFF
           log-dead-letters = off
-          scheduler.implementation = "Ha.Simulation.ProgramScheduler, Ha.Simulation"
+          scheduler.implementation = "Ha.Simulation.Programs.ProgramScheduler, Ha.Simulation"
           actor {
             guardian-supervisor-strategy = "Akka.Actor.StoppingSupervisorStrategy"
-            default-dispatcher { type = "Ha.Simulation.ProgramDispatcherConfigurator, Ha.Simulation", throughput = 64 }
-            internal-dispatcher { type = "Ha.Simulation.ProgramDispatcherConfigurator, Ha.Simulation", throughput = 64 }
-            default-mailbox { mailbox-type = "Ha.Actors.UrgentFirstMailbox, Ha.Actors", mailbox-capacity = 65536 }
+            default-dispatcher { type = "Ha.Simulation.Programs.ProgramDispatcherConfigurator, Ha.Simulation", throughput = 64 }
+            internal-dispatcher { type = "Ha.Simulation.Programs.ProgramDispatcherConfigurator, Ha.Simulation", throughput = 64 }
+            default-mailbox { mailbox-type = "Ha.Actors.Runtime.UrgentFirstMailbox, Ha.Actors", mailbox-capacity = 65536 }
           }
           coordinated-shutdown {
             run-by-clr-shutdown-hook = off

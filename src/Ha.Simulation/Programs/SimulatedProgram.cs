@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Dispatch;
-using Ha.Actors;
+using Ha.Actors.Runtime;
 
-namespace Ha.Simulation;
+namespace Ha.Simulation.Programs;
 
 /// <summary>One program on one host: an actor system whose turns and timers are the world's. It can be paused, as a
 /// process is by a signal or a host by its hypervisor, its wall clock can jump, and it can be gone at any time: then no

@@ -1,10 +1,9 @@
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
-using Ha.Resources;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
 using Ha.Resources.Fencing;
 using Ha.Simulation.Engine;
-using Ha.Simulation.Hands;
-using Ha.Simulation.Truth;
+using Ha.Simulation.Fakes;
 
 namespace Ha.Simulation.Rehearsal;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Resources.Fencing;
 
 namespace Ha.Simulation.Rehearsal;

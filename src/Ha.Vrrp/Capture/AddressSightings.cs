@@ -1,7 +1,8 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using Ha.Resources.Agents.Vip;
 
-namespace Ha.Resources.Vrrp.Capture;
+namespace Ha.Vrrp.Capture;
 
 /// <summary>Which card has which address on a link, as ARP and neighbour discovery show it, told where it
 /// changes.</summary>

@@ -1,4 +1,4 @@
-namespace Ha.Resources.Vrrp.Capture;
+namespace Ha.Vrrp.Capture;
 
 /// <summary>Who is seen to have something: an address, or the role of a virtual router.</summary>
 /// <param name="Owner">Who showed it last.</param>

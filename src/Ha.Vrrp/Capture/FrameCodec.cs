@@ -1,7 +1,9 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using Ha.Resources.Agents.Vip;
+using Ha.Vrrp.Protocol;
 
-namespace Ha.Resources.Vrrp.Capture;
+namespace Ha.Vrrp.Capture;
 
 /// <summary>What a frame carries.</summary>
 public enum FrameKind

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Ha.Resources.Vrrp.Capture;
+namespace Ha.Vrrp.Capture;
 
 /// <summary>How the frames of a capture begin.</summary>
 public enum LinkType

@@ -1,7 +1,8 @@
 using System.Globalization;
 using Ha.Hocon;
+using Ha.Vrrp.Protocol;
 
-namespace Ha.Resources.Vrrp.Capture;
+namespace Ha.Vrrp.Capture;
 
 /// <summary>Who speaks VRRP on a link, told where something changes.</summary>
 public sealed class RouterSightings

@@ -1,4 +1,4 @@
-namespace Ha.Resources.Vrrp.Capture;
+namespace Ha.Vrrp.Capture;
 
 /// <summary>Something worth a line for whoever watches a link.</summary>
 /// <param name="At">When, as the frame that showed it.</param>

@@ -1,6 +1,6 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 
-namespace Ha.Resources.Vrrp.Cluster;
+namespace Ha.Vrrp.Cluster;
 
 /// <summary>What runs on one node, as the committed state has it. Pure.</summary>
 public static class HostView

@@ -1,6 +1,7 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Vrrp.Protocol;
 
-namespace Ha.Resources.Vrrp.Cluster;
+namespace Ha.Vrrp.Cluster;
 
 /// <summary>The real-time process of one resource: what it can be asked. It goes on when nobody asks.</summary>
 public interface IRouterProcess : IDisposable

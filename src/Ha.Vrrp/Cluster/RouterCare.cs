@@ -1,9 +1,10 @@
 using System.Globalization;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
-using Ha.Resources.BuiltIn;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents.BuiltIn;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Protocol;
 
-namespace Ha.Resources.Vrrp.Cluster;
+namespace Ha.Vrrp.Cluster;
 
 /// <summary>Between the orders of the policy engine: what the cluster knows goes to the real-time process (grants,
 /// priorities, quorum), and what the LAN decided goes to the cluster. Nothing is said twice.</summary>
@@ -211,7 +212,7 @@ internal sealed class RouterCare(IRouterFacts facts, IRouterProcess process, Tim
             return;
         }
 
-        var why = Notify.RoleChange.Words(process.Cause);
+        var why = Ha.Vrrp.Notify.RoleChange.Words(process.Cause);
         var error = facts.IsPromotedHere(_id) ? "" : await facts.TakeRole(_id, why, cancel).ConfigureAwait(false);
         _isReported = error.Length == 0;
         log(_isReported ? $"became active by itself: {why}" : $"became active by itself, and nobody knows yet: {error}");
@@ -231,7 +232,7 @@ internal sealed class RouterCare(IRouterFacts facts, IRouterProcess process, Tim
 
         var source = _look is { Source.Length: > 0 } ? _look.Source : "-";
         await Tell(
-            $"virtual-router-{_id}", role is null ? null : $"{Notify.RoleChange.Word(role.Value)} {source}", cancel)
+            $"virtual-router-{_id}", role is null ? null : $"{Ha.Vrrp.Notify.RoleChange.Word(role.Value)} {source}", cancel)
             .ConfigureAwait(false);
     }
 

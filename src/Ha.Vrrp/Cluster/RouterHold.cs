@@ -1,4 +1,6 @@
-namespace Ha.Resources.Vrrp.Cluster;
+using Ha.Vrrp.Protocol;
+
+namespace Ha.Vrrp.Cluster;
 
 /// <summary>Keeps the policy engine and the LAN from undoing each other's decisions for ever: what the LAN takes back
 /// soon after an order stays where it is for a while, each time for longer.</summary>

@@ -1,8 +1,10 @@
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
-using Ha.Resources.BuiltIn;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.BuiltIn;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Protocol;
 
-namespace Ha.Resources.Vrrp.Cluster;
+namespace Ha.Vrrp.Cluster;
 
 /// <summary>One resource on this host: does what the policy engine wants, tells the real-time process what the cluster
 /// knows, and the cluster what the LAN decided.</summary>
@@ -231,7 +233,7 @@ internal sealed class RouterInstance : IDisposable
     }
 
     private string Words(VirtualRouterRole? role) =>
-        $"{role?.ToString().ToLowerInvariant() ?? "no answer"} ({Notify.RoleChange.Words(_process.Cause)})";
+        $"{role?.ToString().ToLowerInvariant() ?? "no answer"} ({Ha.Vrrp.Notify.RoleChange.Words(_process.Cause)})";
 
     // The kernel has the last word.
     private async Task<(int Code, string Reason)> AwaitRelease(TimeSpan limit, CancellationToken cancel)

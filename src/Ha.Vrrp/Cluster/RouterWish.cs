@@ -1,7 +1,8 @@
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.Model;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Protocol;
 
-namespace Ha.Resources.Vrrp.Cluster;
+namespace Ha.Vrrp.Cluster;
 
 /// <summary>What is known of one virtual router on this node.</summary>
 public sealed record RouterScene

@@ -1,9 +1,11 @@
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
-using Ha.Resources.BuiltIn;
-using Ha.Resources.Vrrp.Control;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.BuiltIn;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Daemon;
 
-namespace Ha.Resources.Vrrp.Cluster;
+namespace Ha.Vrrp.Cluster;
 
 /// <summary>ha:virtual-router: a virtual router as a promotable clone. The policy engine says who may be active and in
 /// which order; a real-time process of its own does what the network sees.</summary>
@@ -24,6 +26,7 @@ public sealed class VirtualRouterAgent(
             id => new RouterChild(Path.Combine(around.RunFolder, "vrrp"), id, around.Facts.Self, around.Time),
             around.Time, around.Log),
         CheckFile = (ConfigurationCheck)VirtualRouterChecks.Check + AddressChecks.Of(VirtualRouterParameters.Metadata.Agent, "addresses"),
+        Section = VrrpReader.InClusterFile,
     };
 
     private readonly Lock _gate = new();

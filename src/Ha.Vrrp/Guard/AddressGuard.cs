@@ -1,8 +1,10 @@
-using Ha.Resources.Vip;
-using Ha.Resources.Vrrp.Link;
-using Ha.Resources.Vrrp.Plan;
+using Ha.Resources.Agents.Vip;
+using Ha.Resources.Linux.Rtnetlink;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Network;
+using Ha.Vrrp.Protocol;
 
-namespace Ha.Resources.Vrrp.Guard;
+namespace Ha.Vrrp.Guard;
 
 /// <summary>Keeps the addresses of a dead process for a moment, tells the others, and takes the addresses away when
 /// somebody else is heard or the moment is over. A process that comes back meanwhile takes them over.</summary>

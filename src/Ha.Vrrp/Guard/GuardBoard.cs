@@ -1,11 +1,12 @@
-using System.IO.MemoryMappedFiles;
 using System.Globalization;
+using System.IO.MemoryMappedFiles;
 using System.Runtime.InteropServices;
-using Ha.Resources.Vrrp.Link;
-using Ha.Resources.Vrrp.Plan;
+using Ha.Resources.Agents.Vip;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Network;
 using Microsoft.Win32.SafeHandles;
 
-namespace Ha.Resources.Vrrp.Guard;
+namespace Ha.Vrrp.Guard;
 
 /// <summary>Who keeps the addresses of a virtual router on this host.</summary>
 public enum AddressHolder

@@ -1,4 +1,6 @@
-namespace Ha.Resources.Vrrp.Guard;
+using Ha.Vrrp.Protocol;
+
+namespace Ha.Vrrp.Guard;
 
 /// <summary>What the guard does with the addresses of a dead process. Times by the monotonic clock, in
 /// nanoseconds.</summary>

@@ -1,8 +1,8 @@
 using System.Globalization;
-using Ha.Resources.Vrrp.Link;
-using Ha.Resources.Vrrp.Plan;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Network;
 
-namespace Ha.Resources.Vrrp.Guard;
+namespace Ha.Vrrp.Guard;
 
 /// <summary>Starts the process that speaks for the virtual routers, and stands behind it: when it is killed, its
 /// addresses stay until a new one is there or somebody else has them, for three seconds at most.</summary>

@@ -1,6 +1,7 @@
 using System.Collections;
+using Ha.Resources.Linux.Processes;
 
-namespace Ha.Resources.Vrrp.Guard;
+namespace Ha.Vrrp.Guard;
 
 /// <summary>A child process that shares our input and output, and whose end is seen at once. Sources: posix_spawn(3),
 /// pidfd_open(2), waitid(2).</summary>
@@ -85,7 +86,7 @@ internal sealed unsafe class SpawnedProcess : IDisposable
         return result == 0 && end.ProcessId != 0;
     }
 
-    /// <summary>Reaps it once it has ended, on an ordinary thread: see <see cref="Link.RealTime"/>.</summary>
+    /// <summary>Reaps it once it has ended, on an ordinary thread: see <see cref="Ha.Vrrp.Network.RealTime"/>.</summary>
     public void Dispose() => new Thread(() =>
     {
         var end = default(NativeProcess.ChildEnd);

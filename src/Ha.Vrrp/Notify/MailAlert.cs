@@ -3,9 +3,10 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Ha.Hocon;
-using Ha.InformationBase.Reader;
+using Ha.Resources.Agents;
+using Ha.Vrrp.Config;
 
-namespace Ha.Resources.Vrrp.Notify;
+namespace Ha.Vrrp.Notify;
 
 /// <summary>A mail about a change of role: SMTP without extensions, to a relay on the same host or network. Source: RFC
 /// 5321.</summary>

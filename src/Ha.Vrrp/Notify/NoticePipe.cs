@@ -1,7 +1,8 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using Ha.Resources.Linux.Processes;
 
-namespace Ha.Resources.Vrrp.Notify;
+namespace Ha.Vrrp.Notify;
 
 /// <summary>A named pipe that somebody may read, or nobody.</summary>
 internal static unsafe class NoticePipe

@@ -2,9 +2,10 @@ using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Text.Json;
 using System.Threading.Channels;
-using Ha.InformationBase.Reader;
+using Ha.Resources.Agents;
+using Ha.Vrrp.Config;
 
-namespace Ha.Resources.Vrrp.Notify;
+namespace Ha.Vrrp.Notify;
 
 /// <summary>Tells a pipe, a webhook and a mail server of changes of role, each in their order and each by itself: one
 /// that hangs, or says more than anybody asked, delays itself alone, and only for a while.</summary>

@@ -1,7 +1,8 @@
 using System.Globalization;
 using Ha.Hocon;
+using Ha.Vrrp.Protocol;
 
-namespace Ha.Resources.Vrrp.Notify;
+namespace Ha.Vrrp.Notify;
 
 /// <summary>A change of role, as programs and people are told of it.</summary>
 /// <param name="Router">Id of the router, with its family where it has two.</param>

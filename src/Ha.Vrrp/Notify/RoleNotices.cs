@@ -1,10 +1,11 @@
 using System.Globalization;
 using System.Threading.Channels;
-using Ha.InformationBase.Reader;
-using Ha.Resources.Vrrp.Plan;
-using Ha.Resources.Vrrp.Track;
+using Ha.Resources.Agents;
+using Ha.Resources.Linux.Processes;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Track;
 
-namespace Ha.Resources.Vrrp.Notify;
+namespace Ha.Vrrp.Notify;
 
 /// <summary>Tells programs and people of changes of role, in their order: for one router the next call begins when the
 /// one before has ended, or its time is over.</summary>

@@ -1,4 +1,4 @@
-namespace Ha.Resources.Vrrp.Track;
+namespace Ha.Vrrp.Track;
 
 /// <summary>What programs that we call find around them: a search path, and nothing of ours.</summary>
 internal static class NotifyEnvironment

@@ -1,6 +1,6 @@
 using Ha.Hocon;
 
-namespace Ha.Resources.Vrrp.Track;
+namespace Ha.Vrrp.Track;
 
 /// <summary>Whether somebody else than root could change what root is about to run: the program, what it reads its text
 /// from, or a folder on the way there.</summary>

@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
+using Ha.Resources.Agents;
 
-namespace Ha.Resources.Vrrp.Track;
+namespace Ha.Vrrp.Track;
 
 /// <summary>The account that checks and notify programs run as: the one that is named, else keepalived's own rule, the
 /// account keepalived_script where there is one, and root otherwise. As root nothing runs that another could change.

@@ -1,6 +1,6 @@
-using Ha.Resources.Vrrp.Plan;
+using Ha.Vrrp.Config;
 
-namespace Ha.Resources.Vrrp.Track;
+namespace Ha.Vrrp.Track;
 
 /// <summary>Which programs of a plan would not run on this host, and why: told before they are needed.</summary>
 public static class ScriptChecks

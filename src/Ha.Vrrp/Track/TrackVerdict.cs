@@ -1,6 +1,6 @@
-using Ha.InformationBase.Reader;
+using Ha.Vrrp.Config;
 
-namespace Ha.Resources.Vrrp.Track;
+namespace Ha.Vrrp.Track;
 
 /// <summary>What one check has found so far.</summary>
 /// <param name="IsGood">It counts as good.</param>

@@ -1,12 +1,12 @@
 using System.Globalization;
 using System.Text;
 using Ha.Hocon;
-using Ha.InformationBase.Reader;
-using Ha.Resources.Vip;
-using Ha.Resources.Vrrp.Link;
-using Ha.Resources.Vrrp.Plan;
+using Ha.Resources.Linux.Processes;
+using Ha.Resources.Linux.Rtnetlink;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Network;
 
-namespace Ha.Resources.Vrrp.Track;
+namespace Ha.Vrrp.Track;
 
 /// <summary>Runs the checks of a plan beside the real-time threads, and tells them what follows. A check that hangs
 /// delays itself alone.</summary>

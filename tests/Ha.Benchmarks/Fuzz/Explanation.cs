@@ -1,6 +1,6 @@
-using Ha.InformationBase;
-using Ha.Policy;
-using Ha.Policy.Scheduling;
+using Ha.InformationBase.Model;
+using Ha.Policy.Scheduling.CrmSimulate;
+using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Benchmarks.Fuzz;
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Xml.Linq;
-using Ha.InformationBase.Xml;
-using Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Benchmarks.Fuzz;
 

@@ -2,9 +2,8 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using Ha.Hocon;
-using Ha.InformationBase;
 using Ha.InformationBase.Xml;
-using Ha.Policy;
+using Ha.Policy.Scheduling.CrmSimulate;
 
 namespace Ha.Benchmarks.Fuzz;
 

@@ -1,9 +1,8 @@
 using System.Xml.Linq;
 using Ha.Hocon;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
-using Ha.Policy;
-using Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.CrmSimulate;
 
 namespace Ha.Benchmarks.Fuzz;
 

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Xml.Linq;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
-using Ha.Policy;
+using Ha.Policy.Scheduling.CrmSimulate;
 
 namespace Ha.Benchmarks.Fuzz;
 

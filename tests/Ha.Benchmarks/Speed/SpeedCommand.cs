@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Xml.Linq;
 using Ha.Hocon;
 using Ha.InformationBase.Xml;
-using Ha.Policy;
+using Ha.Policy.Scheduling.CrmSimulate;
 
 namespace Ha.Benchmarks.Speed;
 

@@ -1,8 +1,10 @@
 using System.Text;
 using Ha.Hocon;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 using Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Graph;
+using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Benchmarks.Speed;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
-using Ha.Resources.Vrrp;
 using Ha.Tests.Vrrp;
+using Ha.Vrrp.Protocol;
 
 namespace Ha.Benchmarks.Vrrp;
 

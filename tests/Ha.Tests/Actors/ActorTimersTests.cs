@@ -1,5 +1,5 @@
 using Akka.Actor;
-using Ha.Actors;
+using Ha.Actors.Runtime;
 
 namespace Ha.Tests.Actors;
 

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
-using Ha.Actors;
+using Ha.Actors.Runtime;
 
 namespace Ha.Tests.Actors;
 

@@ -1,10 +1,10 @@
 using Akka.Actor;
 using Akka.TestKit;
 using Ha.Actors;
-using Ha.Actors.Cluster;
 using Ha.Actors.Execution;
-using Ha.InformationBase;
-using Ha.Resources;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
 using Ha.Tests.InformationBase;
 
 namespace Ha.Tests.Actors;

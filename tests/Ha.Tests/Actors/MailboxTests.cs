@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
-using Ha.Actors;
+using Ha.Actors.Runtime;
 
 namespace Ha.Tests.Actors;
 

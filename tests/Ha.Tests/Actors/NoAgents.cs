@@ -1,6 +1,6 @@
-using Ha.Actors.Cluster;
-using Ha.Actors.Link;
-using Ha.Resources;
+using Ha.Actors.Messaging;
+using Ha.Actors.Replication;
+using Ha.Resources.Agents;
 
 namespace Ha.Tests.Actors;
 

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
 using Ha.Actors;
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Actors;
 

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Ha.Simulation;
+using Ha.Simulation.Programs;
 
 namespace Ha.Tests.Actors;
 
@@ -23,7 +24,7 @@ internal sealed class ProgramWorld
 
     internal sealed record Do(Action<IActorContext, ITimerScheduler> Work);
 
-    internal sealed record Hurry(string Text) : Ha.Actors.IUrgent;
+    internal sealed record Hurry(string Text) : Ha.Actors.Runtime.IUrgent;
 
     private sealed class Doer(List<string> said) : UntypedActor, IWithTimers
     {

@@ -1,6 +1,7 @@
 using Akka.Actor;
-using Ha.Actors;
+using Ha.Actors.Runtime;
 using Ha.Simulation;
+using Ha.Simulation.Programs;
 
 namespace Ha.Tests.Actors;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
-using Ha.InformationBase;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
 
 namespace Ha.Tests.InformationBase;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
-using Ha.InformationBase;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
 
 namespace Ha.Tests.InformationBase;
 

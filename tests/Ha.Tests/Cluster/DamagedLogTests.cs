@@ -1,11 +1,13 @@
-using Akka.Event;
 using Akka.Actor;
+using Akka.Event;
 using Ha.Actors;
-using Ha.Actors.Cluster;
-using Ha.Actors.Link;
-using Ha.InformationBase;
+using Ha.Actors.Messaging;
+using Ha.Actors.Replication;
+using Ha.Actors.Runtime;
+using Ha.InformationBase.Model;
 using Ha.Simulation;
 using Ha.Simulation.Engine;
+using Ha.Simulation.Programs;
 using Ha.Tests.Actors;
 
 namespace Ha.Tests.Cluster;

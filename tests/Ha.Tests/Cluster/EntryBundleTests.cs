@@ -1,6 +1,6 @@
-using Ha.Actors.Cluster;
-using Ha.Actors.Link;
-using Ha.InformationBase;
+using Ha.Actors.Messaging;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Cluster;
 

@@ -1,6 +1,6 @@
-using Ha.Actors.Cluster;
 using Ha.Actors.Coordination;
-using Ha.InformationBase;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
 using Ha.Tests.Node;
 
 namespace Ha.Tests.Cluster;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using Ha.Actors.Cluster;
-using Ha.Actors.Link;
-using Ha.InformationBase;
+using Ha.Actors.Messaging;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Cluster;
 

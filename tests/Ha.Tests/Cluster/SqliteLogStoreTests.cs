@@ -1,5 +1,5 @@
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
 using Microsoft.Data.Sqlite;
 
 namespace Ha.Tests.Cluster;

@@ -1,4 +1,4 @@
-using Ha.Resources.Database;
+using Ha.Postgres;
 
 namespace Ha.Tests.Database;
 

@@ -1,6 +1,7 @@
-using System.Globalization;
 using System.Buffers.Binary;
-using Ha.InformationBase;
+using System.Globalization;
+using Ha.InformationBase.Model;
+using Ha.Postgres;
 using Ha.Resources.Database;
 
 namespace Ha.Tests.Database;

@@ -1,6 +1,6 @@
 using System.Globalization;
-using Ha.InformationBase;
-using Ha.Resources.Database;
+using Ha.InformationBase.Model;
+using Ha.Postgres;
 
 namespace Ha.Tests.Database;
 

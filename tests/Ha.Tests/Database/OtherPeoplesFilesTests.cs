@@ -1,5 +1,5 @@
-using Ha.InformationBase;
-using Ha.Resources.Database;
+using Ha.InformationBase.Model;
+using Ha.Postgres;
 
 namespace Ha.Tests.Database;
 

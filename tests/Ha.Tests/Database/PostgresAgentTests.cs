@@ -1,5 +1,3 @@
-using Ha.Resources.Database;
-
 namespace Ha.Tests.Database;
 
 /// <summary>The built-in agent against real servers.</summary>

@@ -1,4 +1,5 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Postgres;
 using Ha.Resources.Database;
 
 namespace Ha.Tests.Database;

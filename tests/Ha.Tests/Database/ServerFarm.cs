@@ -1,7 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
-using Ha.InformationBase;
-using Ha.Resources;
+using Ha.InformationBase.Model;
+using Ha.Postgres;
+using Ha.Resources.Agents;
 using Ha.Resources.Database;
 using Npgsql;
 

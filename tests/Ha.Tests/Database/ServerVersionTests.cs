@@ -1,5 +1,6 @@
 using System.Globalization;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Postgres;
 using Ha.Resources.Database;
 
 namespace Ha.Tests.Database;

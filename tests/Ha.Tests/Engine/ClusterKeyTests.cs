@@ -1,4 +1,4 @@
-using Ha.Engine.Wire;
+using Ha.Engine.Transport;
 
 namespace Ha.Tests.Engine;
 

@@ -3,9 +3,9 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using Ha.Actors.Link;
-using Ha.Engine.Wire;
-using Ha.InformationBase;
+using Ha.Actors.Messaging;
+using Ha.Engine.Transport;
+using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Engine;
 

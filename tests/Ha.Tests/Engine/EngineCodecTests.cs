@@ -1,7 +1,7 @@
-using Ha.Actors.Link;
-using Ha.Engine.Members;
+using Ha.Actors.Messaging;
+using Ha.Engine.Membership;
+using Ha.Engine.Transport;
 using Ha.Engine.Views;
-using Ha.Engine.Wire;
 
 namespace Ha.Tests.Engine;
 

@@ -1,6 +1,5 @@
-using Ha.Actors.Link;
-using Ha.Engine.Members;
-using Ha.InformationBase;
+using Ha.Actors.Messaging;
+using Ha.Engine.Membership;
 
 namespace Ha.Tests.Engine;
 

@@ -1,5 +1,4 @@
-using Ha.Engine;
-using Ha.Engine.Wire;
+using Ha.Engine.Transport;
 
 namespace Ha.Tests.Engine;
 

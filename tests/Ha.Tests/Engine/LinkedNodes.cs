@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
-using Ha.Actors.Link;
+using Ha.Actors.Messaging;
 using Ha.Engine;
-using Ha.Engine.Wire;
-using Ha.InformationBase;
+using Ha.Engine.Transport;
+using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Engine;
 

@@ -1,5 +1,3 @@
-using Ha.Actors.Link;
-
 namespace Ha.Tests.Engine;
 
 public sealed class ViewMachineTests

@@ -1,6 +1,6 @@
-using Ha.Actors.Link;
+using Ha.Actors.Messaging;
 using Ha.Engine.Views;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Engine;
 

@@ -1,7 +1,8 @@
 using System.Text;
 using Ha.Actors.Execution;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Execution;
 
@@ -94,7 +95,7 @@ public sealed class LocalStopTests
     [InlineData("false", "", true)]         // the engine itself is gone
     public void Without_fencing_a_lost_host_may_go_on(string fencing, string seen, bool expected)
     {
-        var file = Ha.InformationBase.Reader.ClusterFileReader.Read([("c", System.Text.Encoding.UTF8.GetBytes(
+        var file = Ha.InformationBase.ConfigFile.ClusterFileReader.Read([("c", System.Text.Encoding.UTF8.GetBytes(
             $"cluster {{ name = t, properties {{ fencing-enabled = {fencing} }} }}\nnodes {{ n1 {{ id = 1 }}, n2 {{ id = 2 }} }}"))]);
         Assert.Equal(expected, LocalStopMachine.MayOthersGoOn(
             Cib.Empty with { Configuration = file.Configuration! },

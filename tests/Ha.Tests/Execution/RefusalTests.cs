@@ -1,9 +1,10 @@
 using System.Text;
 using Ha.Actors.Execution;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Ha.Policy;
-using Ha.Resources;
+using Ha.Resources.Agents;
 
 namespace Ha.Tests.Execution;
 

@@ -1,6 +1,7 @@
 using System.Text;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Ha.Policy;
 
 namespace Ha.Tests.Execution;

@@ -1,7 +1,8 @@
 using System.Text;
 using Ha.Actors.Fencing;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Ha.Policy;
 
 namespace Ha.Tests.Fencing;

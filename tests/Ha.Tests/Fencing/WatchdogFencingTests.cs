@@ -1,8 +1,8 @@
-using Ha.Actors.Cluster;
 using Ha.Actors.Fencing;
-using Ha.InformationBase;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
 using Ha.Resources.Fencing;
-using Host = Ha.InformationBase.Node;
+using Host = Ha.InformationBase.Model.Node;
 
 namespace Ha.Tests.Fencing;
 

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Ha.History;
-using Ha.Node.Hosting;
+using Ha.Node.Events;
 
 namespace Ha.Tests.History;
 

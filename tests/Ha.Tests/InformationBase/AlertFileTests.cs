@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Ha.Hocon;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 
 namespace Ha.Tests.InformationBase;

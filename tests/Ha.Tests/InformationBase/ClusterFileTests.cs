@@ -1,6 +1,6 @@
 using Ha.Hocon;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Ha.Node;
 using Ha.Tests.Tidy;
 
@@ -351,7 +351,7 @@ public sealed class ClusterFileTests
     public void The_reference_is_made_of_the_catalogue_and_sets_only_defaults()
     {
         var path = Path.Combine(SourceTree.Root, "hocon", "reference.conf");
-        var expected = ReferenceText.Write(BuiltInAgents.Metadata);
+        var expected = ReferenceText.Write(BuiltInAgents.Catalog.Metadata, BuiltInAgents.Catalog.FileRules.Sections);
         Assert.True(
             File.Exists(path) && File.ReadAllText(path) == expected,
             $"hocon/reference.conf is not what the catalogue says; write ReferenceText.Write() into it:\n{expected}");

@@ -1,5 +1,5 @@
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 
 namespace Ha.Tests.InformationBase;
 

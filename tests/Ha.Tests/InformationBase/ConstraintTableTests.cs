@@ -1,7 +1,7 @@
 using Ha.Hocon;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
-using Ha.InformationBase.Tables;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.ConfigFile.Tables;
+using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 using Ha.InformationBase.Xml.Import;
 using Ha.Tests.Trial;

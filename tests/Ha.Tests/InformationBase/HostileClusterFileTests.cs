@@ -1,7 +1,6 @@
 using System.Text;
 using Ha.Hocon;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.ConfigFile;
 using Ha.Tests.Tidy;
 
 namespace Ha.Tests.InformationBase;

@@ -1,9 +1,10 @@
 using System.Text;
 using Ha.Hocon;
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Xml;
 using Ha.InformationBase.Xml.Import;
 using Ha.Tests.Node;
+using Ha.Vrrp.Config;
 
 namespace Ha.Tests.InformationBase;
 

@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
-using Ha.Actors.Link;
-using Ha.Actors.Link.Native;
+using Ha.Actors.Messaging;
 
 namespace Ha.Tests.Link;
 

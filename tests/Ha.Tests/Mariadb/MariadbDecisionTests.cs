@@ -1,6 +1,6 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Mariadb;
 using Ha.Resources.Database;
-using Ha.Resources.Mariadb;
 
 namespace Ha.Tests.Mariadb;
 

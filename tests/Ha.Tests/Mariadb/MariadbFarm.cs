@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Globalization;
-using Ha.InformationBase;
-using Ha.Resources;
+using Ha.InformationBase.Model;
+using Ha.Mariadb;
+using Ha.Resources.Agents;
 using Ha.Resources.Database;
-using Ha.Resources.Mariadb;
 using Ha.Tests.Database;
 using MySqlConnector;
 

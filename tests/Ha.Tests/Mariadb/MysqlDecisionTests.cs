@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Mariadb;
 using Ha.Resources.Database;
-using Ha.Resources.Mariadb;
 
 namespace Ha.Tests.Mariadb;
 

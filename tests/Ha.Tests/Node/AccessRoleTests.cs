@@ -1,5 +1,7 @@
 using System.Text;
-using Ha.InformationBase;
+using Ha.Api;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
 using Ha.Node.Api;
 using static Ha.Tests.Node.ApiPeer;
 

@@ -1,6 +1,7 @@
 using System.Text;
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Node;
 

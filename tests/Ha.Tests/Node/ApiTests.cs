@@ -2,12 +2,12 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Cli.Text;
+using Ha.InformationBase.Model;
 using Ha.Node.Api;
-using Ha.Node.Commands;
-using Ha.Node.Views;
-using Ha.Resources.Groups;
+using Ha.Resources.Linux.Cgroups;
 using static Ha.Tests.Node.ApiPeer;
 
 namespace Ha.Tests.Node;

@@ -1,11 +1,14 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Akka.Event;
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
+using Ha.Actors.Replication;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Cli.Text;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
 using Ha.Node.Api;
-using Ha.Node.Hosting;
-using Ha.Node.Views;
+using Ha.Node.Events;
 using static Ha.Tests.Node.ApiPeer;
 
 namespace Ha.Tests.Node;

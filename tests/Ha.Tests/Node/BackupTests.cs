@@ -1,7 +1,8 @@
 using System.Formats.Tar;
 using System.Text;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Ha.Node.Commands;
 
 namespace Ha.Tests.Node;

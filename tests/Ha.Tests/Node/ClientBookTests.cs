@@ -1,6 +1,6 @@
 using System.Net;
 using Ha.Node.Hosting;
-using Ha.Resources.Vip;
+using Ha.Resources.Agents.Vip;
 using Microsoft.Extensions.Time.Testing;
 using PacketDotNet;
 

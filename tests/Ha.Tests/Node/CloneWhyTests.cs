@@ -1,8 +1,7 @@
-using Ha.Actors.Cluster;
+using Ha.Actors.Replication;
+using Ha.Api.Views;
 using Ha.Hocon;
-using Ha.InformationBase;
 using Ha.InformationBase.Xml;
-using Ha.Node.Views;
 using Ha.Policy;
 using Ha.Tests.Tidy;
 

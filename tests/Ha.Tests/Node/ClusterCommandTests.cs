@@ -1,7 +1,7 @@
 using System.Text;
-using Ha.Engine.Wire;
-using Ha.Node.Commands;
-using Ha.Node.Hosting;
+using Ha.Api;
+using Ha.Engine.Transport;
+using Ha.Node.Settings;
 
 namespace Ha.Tests.Node;
 

@@ -2,8 +2,10 @@ using System.CommandLine;
 using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
+using Ha.Actors.Replication;
+using Ha.Api;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
 using Ha.Node.Commands;
 
 namespace Ha.Tests.Node;
@@ -328,7 +330,7 @@ public sealed class CommandTests : IAsyncLifetime
         if (Environment.UserName == "root")
         {
             // Root may always: the rule is looked at where it is decided.
-            Assert.False(new Ha.Node.Api.PeerCredentials(1, 1000, 1000).MayUse(0, new Nobody()));
+            Assert.False(new Ha.Api.PeerCredentials(1, 1000, 1000).MayUse(0, new Nobody()));
             return;
         }
 
@@ -441,7 +443,7 @@ public sealed class CommandTests : IAsyncLifetime
             ? [string.Join(' ', path)]
             : command.Subcommands.SelectMany(sub => Walk(sub, [.. path, sub.Name]));
 
-    private sealed class Nobody : Ha.Node.Api.IAccounts
+    private sealed class Nobody : Ha.Api.IAccounts
     {
         public bool IsInGroup(int userId, int groupId, string group) => false;
 

@@ -1,8 +1,8 @@
 using System.Text.Json;
+using Ha.Api.Replies;
+using Ha.Cli.Text;
 using Ha.History;
-using Ha.Node.Api;
-using Ha.Node.Hosting;
-using Ha.Node.Views;
+using Ha.Node.Events;
 
 namespace Ha.Tests.Node;
 

@@ -1,6 +1,8 @@
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
-using Ha.Node.Hosting;
+using Ha.Actors.Replication;
+using Ha.Api.Replies;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
+using Ha.Node.Events;
 
 namespace Ha.Tests.Node;
 
@@ -81,7 +83,7 @@ public sealed class EventLogTests
         ];
         _events.Add(changes, now, behind: TimeSpan.FromSeconds(20));
         Assert.Equal(
-            [PastEvents.TextOf(now.AddSeconds(-10)), PastEvents.TextOf(now)], _events.After(0).Select(item => item.At));
+            [ReplyTime.Of(now.AddSeconds(-10)), ReplyTime.Of(now)], _events.After(0).Select(item => item.At));
     }
 
     private static CibChange.StartEpoch Epoch(long number, string members, string ring) => new(

@@ -1,12 +1,12 @@
 using System.Text;
 using System.Text.Json;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
-using Ha.Node.Api;
+using Ha.Cli.Text;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Ha.Node.Commands;
-using Ha.Node.Views;
-using Ha.Resources;
-using Ha.Resources.Metadata;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.Metadata;
 
 namespace Ha.Tests.Node;
 

@@ -1,5 +1,5 @@
 using Ha.History;
-using Ha.Node.Hosting;
+using Ha.Node.Events;
 
 namespace Ha.Tests.Node;
 

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Ha.Node.Hosting;
+using Ha.Resources.Linux;
 
 namespace Ha.Tests.Node;
 

@@ -1,6 +1,7 @@
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
-using Ha.Node.Hosting;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
+using Ha.Node.Events;
 
 namespace Ha.Tests.Node;
 

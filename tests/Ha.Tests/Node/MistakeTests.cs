@@ -1,4 +1,5 @@
-using Ha.Node.Commands;
+using Ha.Api;
+using Ha.Cli;
 
 namespace Ha.Tests.Node;
 
@@ -104,5 +105,5 @@ public sealed class MistakeTests
     [InlineData(false, false, null, null, false)]
     public void Colours_are_for_terminals_that_want_them(
         bool isPlain, bool isRedirected, string? noColor, string? terminal, bool expected) =>
-        Assert.Equal(expected, CommandTree.MayColor(isPlain, isRedirected, noColor, terminal));
+        Assert.Equal(expected, CommandRoot.MayColor(isPlain, isRedirected, noColor, terminal));
 }

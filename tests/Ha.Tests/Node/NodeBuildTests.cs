@@ -1,6 +1,6 @@
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
-using Ha.Node.Hosting;
+using Ha.Actors.Replication;
+using Ha.Api;
+using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Node;
 

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Text;
-using Ha.Node.Api;
-using Ha.Node.Commands;
+using Ha.Api;
+using Ha.Api.Replies;
 
 namespace Ha.Tests.Node;
 

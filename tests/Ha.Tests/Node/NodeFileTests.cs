@@ -1,9 +1,9 @@
 using System.Net;
 using System.Text;
+using Ha.Api;
 using Ha.Hocon;
-using Ha.Node.Commands;
 using Ha.Node.Hosting;
-using Ha.Node.Metrics;
+using Ha.Node.Settings;
 using Ha.Tests.Tidy;
 
 namespace Ha.Tests.Node;
@@ -110,7 +110,7 @@ public sealed class NodeFileTests
         var system = ActorSettings.Start(settings!);
         Assert.Equal(7, system.Dispatchers.DefaultGlobalDispatcher.Throughput);
         Assert.Equal(int.MaxValue, system.Settings.LogDeadLetters);
-        Assert.IsType<Ha.Actors.ClockScheduler>(system.Scheduler);
+        Assert.IsType<Ha.Actors.Runtime.ClockScheduler>(system.Scheduler);
         await system.Terminate();
     }
 

@@ -2,7 +2,7 @@ using System.Net;
 using System.Text;
 using Ha.Engine;
 using Ha.Hocon;
-using Ha.Node.Hosting;
+using Ha.Node.Settings;
 
 namespace Ha.Tests.Node;
 

@@ -1,6 +1,6 @@
-using Ha.InformationBase;
-using Ha.Node.Commands;
-using Ha.Node.Hosting;
+using Ha.Cli;
+using Ha.InformationBase.Model;
+using Ha.Node.Events;
 
 namespace Ha.Tests.Node;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
-using Ha.Node.Commands;
+using Ha.Api;
+using Ha.Cli.Commands.Simulation;
 using Ha.Tests.Tidy;
 
 namespace Ha.Tests.Node;

@@ -1,9 +1,9 @@
 using System.Text;
-using Ha.Actors.Cluster;
-using Ha.History;
-using Ha.InformationBase;
-using Ha.Node.Commands;
-using Ha.Node.Hosting;
+using Ha.Actors.Replication;
+using Ha.Api;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
+using Ha.Node.Events;
 
 namespace Ha.Tests.Node;
 

@@ -1,11 +1,13 @@
 using System.Text;
-using Ha.Actors.Cluster;
+using Ha.Actors.Replication;
+using Ha.Api.Replies;
 using Ha.History;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Ha.Node.Api;
-using Ha.Node.Hosting;
-using Ha.Resources.Groups;
+using Ha.Node.Events;
+using Ha.Resources.Linux.Cgroups;
 
 namespace Ha.Tests.Node;
 

@@ -1,7 +1,8 @@
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
-using Ha.Node.Api;
-using Ha.Node.Views;
+using Ha.Actors.Replication;
+using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.Cli.Text;
+using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Tests.Policy;
 using Ha.Tests.Tidy;

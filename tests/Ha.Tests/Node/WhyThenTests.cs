@@ -1,7 +1,8 @@
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
-using Ha.Node.Commands;
-using Ha.Node.Hosting;
+using Ha.Actors.Replication;
+using Ha.Api;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
+using Ha.Node.Events;
 using Ha.Policy;
 
 namespace Ha.Tests.Node;

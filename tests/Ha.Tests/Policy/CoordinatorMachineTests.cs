@@ -1,5 +1,6 @@
 using Ha.Actors.Coordination;
-using Ha.InformationBase;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Tests.InformationBase;
 

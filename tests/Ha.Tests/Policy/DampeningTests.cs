@@ -1,7 +1,8 @@
 using System.Text;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
-using Ha.Node.Hosting;
+using Ha.Api;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Tests.Node;
 

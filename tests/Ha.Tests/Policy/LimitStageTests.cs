@@ -1,6 +1,6 @@
 using Ha.Actors.Fencing;
 using Ha.Actors.Transition;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Policy;
 
 namespace Ha.Tests.Policy;

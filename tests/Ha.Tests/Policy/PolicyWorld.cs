@@ -3,10 +3,11 @@ using System.Text;
 using Ha.Actors.Coordination;
 using Ha.Actors.Execution;
 using Ha.Actors.Transition;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Ha.Policy;
-using Ha.Resources;
+using Ha.Resources.Agents;
 
 namespace Ha.Tests.Policy;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Ha.Policy.Live;
 
 namespace Ha.Tests.Policy;

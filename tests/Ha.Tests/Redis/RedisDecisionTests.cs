@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Redis;
 using Ha.Resources.Database;
-using Ha.Resources.Redis;
 
 namespace Ha.Tests.Redis;
 

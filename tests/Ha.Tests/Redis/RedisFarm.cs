@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Globalization;
-using Ha.InformationBase;
-using Ha.Resources;
+using Ha.InformationBase.Model;
+using Ha.Redis;
+using Ha.Resources.Agents;
 using Ha.Resources.Database;
-using Ha.Resources.Redis;
 using Ha.Tests.Database;
 
 namespace Ha.Tests.Redis;

@@ -1,10 +1,11 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
+using Ha.Actors.Replication;
+using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
-using Ha.Node.Api;
-using Ha.Node.Views;
 using Ha.Policy;
 using Ha.Tests.Tidy;
 

@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Reflection;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Tests.Tidy;
 
 namespace Ha.Tests.Released;
@@ -13,7 +13,7 @@ namespace Ha.Tests.Released;
 /// </summary>
 public sealed class StoredNameTests
 {
-    private static readonly string[] s_jsonAssemblies = ["Ha.History", "Ha.Vrrp", "ha"];
+    private static readonly string[] s_jsonAssemblies = ["Ha.Api", "Ha.Cli", "Ha.History", "Ha.Vrrp", "ha"];
 
     [Fact]
     public void Every_name_that_adef640_wrote_to_the_log_still_exists() => AssertContainsAll("cib-names.txt", CibNames());

@@ -1,7 +1,7 @@
 using System.Globalization;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Node;
-using Ha.Resources.Metadata;
+using Ha.Resources.Agents.Metadata;
 
 namespace Ha.Tests.Resources;
 
@@ -180,7 +180,7 @@ public sealed class AgentDescriptionTests : IDisposable
         Assert.True(AgentName.TryParse(agent, out var name));
         var descriptions = new AgentDescriptions(_folder.Path, _folder.Path, _folder.Path, run ?? _folder.File("run"))
         {
-            BuiltIn = agent => BuiltInAgents.Find(agent)?.Metadata,
+            BuiltIn = agent => BuiltInAgents.Catalog.Find(agent)?.Metadata,
         };
         return await descriptions.Of(name!, TimeSpan.FromSeconds(1), CancellationToken.None) switch
         {

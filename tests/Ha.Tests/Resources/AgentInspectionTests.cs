@@ -1,7 +1,7 @@
 using Ha.Hocon;
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.ConfigFile;
 using Ha.Node.Commands;
-using Ha.Node.Hosting;
+using Ha.Node.Settings;
 
 namespace Ha.Tests.Resources;
 

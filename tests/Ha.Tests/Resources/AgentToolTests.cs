@@ -1,10 +1,12 @@
 using System.Collections.Concurrent;
-using Ha.InformationBase;
+using Ha.Cli.CrmTools;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
-using Ha.Node.Pacemaker;
+using Ha.Node.Hosting;
 using Ha.Policy;
-using Ha.Resources;
-using Ha.Resources.Ocf;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.Ocf;
 using Ha.Tests.Node;
 
 namespace Ha.Tests.Resources;

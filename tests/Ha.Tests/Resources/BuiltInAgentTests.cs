@@ -1,10 +1,10 @@
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
+using Ha.Api;
+using Ha.Api.Views;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Ha.Node;
-using Ha.Node.Commands;
-using Ha.Node.Views;
-using Ha.Resources;
-using Ha.Resources.BuiltIn;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.BuiltIn;
 using Ha.Tests.Database;
 using Ha.Tests.Node;
 using Ha.Tests.Tidy;
@@ -53,14 +53,14 @@ public sealed class BuiltInAgentTests : IDisposable
         var (code, help, _) = await CommandLine.Run(null, "help", "ha:marker");
         Assert.Equal(ExitCode.Ok, code);
         Assert.StartsWith("# params of agent = \"ha:marker\": A file that is on one host\n# path = ...", help, StringComparison.Ordinal);
-        Assert.Contains(help.TrimEnd(), ReferenceText.Write(BuiltInAgents.Metadata), StringComparison.Ordinal);
+        Assert.Contains(help.TrimEnd(), ReferenceText.Write(BuiltInAgents.Catalog.Metadata, BuiltInAgents.Catalog.FileRules.Sections), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task It_runs_and_why_says_what_it_notes()
     {
         var cluster = new MemoryCluster("n1");
-        using var agents = BuiltInCalls.Of(BuiltInAgents.All, new AgentSurroundings
+        using var agents = BuiltInCalls.Of(BuiltInAgents.Catalog.All, new AgentSurroundings
         {
             Facts = cluster.Of("n1"),
             Time = TimeProvider.System,
@@ -110,9 +110,10 @@ public sealed class BuiltInAgentTests : IDisposable
     // Whoever reads a cluster file for people asks the agents, too.
     [Fact]
     public void Nobody_in_the_program_reads_a_cluster_file_without_them() => Assert.DoesNotContain(
-        SourceTree.Files("src/Ha.Node", "*.cs"), path => File.ReadAllText(path) is var text
+        SourceTree.Files("src/Ha.Node", "*.cs").Concat(SourceTree.Files("src/Ha.Cli", "*.cs")),
+        path => File.ReadAllText(path) is var text
             && text.Contains("ClusterFileReader.Read", StringComparison.Ordinal)
-            && !text.Contains("BuiltInAgents.FileChecks", StringComparison.Ordinal));
+            && !text.Contains(".FileRules", StringComparison.Ordinal));
 
     private sealed class RootFactAttribute : FactAttribute
     {

@@ -1,6 +1,6 @@
-using Ha.InformationBase;
-using Ha.Resources;
-using Ha.Resources.BuiltIn;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.BuiltIn;
 using Ha.Tests.Hocon;
 
 namespace Ha.Tests.Resources;

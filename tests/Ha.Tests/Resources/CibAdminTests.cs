@@ -1,11 +1,12 @@
 using System.Diagnostics;
 using System.Xml.Linq;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
+using Ha.Api;
+using Ha.Cli.CrmTools;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 using Ha.InformationBase.Xml.Import;
-using Ha.Node.Commands;
-using Ha.Node.Pacemaker;
 using Ha.Policy;
 
 namespace Ha.Tests.Resources;

@@ -1,5 +1,5 @@
-using Ha.InformationBase;
-using Ha.Resources.Systemd;
+using Ha.InformationBase.Model;
+using Ha.Resources.Linux.Dbus;
 
 namespace Ha.Tests.Resources;
 

@@ -1,6 +1,7 @@
-using Ha.InformationBase;
-using Ha.Resources;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
 using Ha.Resources.Fencing;
+using Ha.Resources.Secrets;
 
 namespace Ha.Tests.Resources;
 

@@ -1,5 +1,5 @@
 using Ha.Actors.Fencing;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Resources.Fencing;
 
 namespace Ha.Tests.Resources;

@@ -1,4 +1,4 @@
-using Ha.Resources;
+using Ha.Resources.Linux.Processes;
 
 namespace Ha.Tests.Resources;
 

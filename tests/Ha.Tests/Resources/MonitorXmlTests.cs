@@ -1,5 +1,5 @@
-using Ha.InformationBase;
-using Ha.Node.Pacemaker;
+using Ha.Cli.CrmTools;
+using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Resources;
 

@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Threading.Channels;
 using Akka.Event;
-using Ha.InformationBase;
-using Ha.Resources;
-using Ha.Resources.Ocf;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.Ocf;
 
 namespace Ha.Tests.Resources;
 

@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using Ha.InformationBase;
-using Ha.Node.Hosting;
-using Ha.Resources;
-using Ha.Resources.Ocf;
+using Ha.InformationBase.Model;
+using Ha.Node.Settings;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.Ocf;
 
 namespace Ha.Tests.Resources;
 

@@ -1,6 +1,6 @@
-using Ha.InformationBase;
-using Ha.Resources;
-using Ha.Resources.Ocf;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.Ocf;
 
 namespace Ha.Tests.Resources;
 

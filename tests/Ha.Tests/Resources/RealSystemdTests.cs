@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
-using Ha.InformationBase;
-using Ha.Resources;
-using Ha.Resources.Systemd;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.Systemd;
 using Ha.Tests.Tidy;
 
 namespace Ha.Tests.Resources;

@@ -1,8 +1,9 @@
-using Ha.InformationBase;
-using Ha.Resources;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.Lsb;
+using Ha.Resources.Agents.Ocf;
 using Ha.Resources.Fencing;
-using Ha.Resources.Lsb;
-using Ha.Resources.Ocf;
+using Ha.Resources.Secrets;
 using Ha.Tests.Hocon;
 
 namespace Ha.Tests.Resources;

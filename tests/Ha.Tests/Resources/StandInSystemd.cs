@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
 using System.Text;
-using Ha.InformationBase;
-using Ha.Resources.Systemd;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents.Systemd;
+using Ha.Resources.Linux.Dbus;
 
 namespace Ha.Tests.Resources;
 

@@ -1,7 +1,8 @@
-using Ha.InformationBase;
-using Ha.Resources;
-using Ha.Resources.Lsb;
-using Ha.Resources.Ocf;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.Lsb;
+using Ha.Resources.Agents.Ocf;
+using Ha.Resources.Secrets;
 
 namespace Ha.Tests.Resources;
 

@@ -1,4 +1,4 @@
-using Ha.Resources.Metadata;
+using Ha.Resources.Agents.Metadata;
 
 namespace Ha.Tests.Resources;
 

@@ -1,4 +1,4 @@
-using Ha.Resources.Systemd;
+using Ha.Resources.Agents.Systemd;
 
 namespace Ha.Tests.Resources;
 

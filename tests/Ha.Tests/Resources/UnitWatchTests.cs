@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
-using Ha.InformationBase;
-using Ha.Resources;
-using Ha.Resources.Systemd;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.Systemd;
 
 namespace Ha.Tests.Resources;
 

@@ -3,9 +3,10 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
-using Ha.InformationBase;
-using Ha.Resources;
-using Ha.Resources.Vip;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.Vip;
+using Ha.Resources.Linux.Rtnetlink;
 
 namespace Ha.Tests.Resources;
 

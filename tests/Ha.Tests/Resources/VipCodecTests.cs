@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.NetworkInformation;
-using Ha.Resources.Vip;
+using Ha.Resources.Agents.Vip;
+using Ha.Resources.Linux.Rtnetlink;
 
 namespace Ha.Tests.Resources;
 

@@ -1,5 +1,5 @@
 using Ha.Actors.Fencing;
-using Ha.Resources.Fencing;
+using Ha.Resources.Watchdog;
 
 namespace Ha.Tests.Resources;
 

@@ -1,4 +1,4 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Policy.Rules;
 
 namespace Ha.Tests.Rules;

@@ -1,5 +1,5 @@
 using Ha.Hocon;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 using Ha.Policy.Rules;
 

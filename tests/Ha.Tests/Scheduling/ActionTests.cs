@@ -1,6 +1,7 @@
 using Ha.Hocon;
 using Ha.InformationBase.Xml;
 using Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Actions;
 
 namespace Ha.Tests.Scheduling;
 

@@ -2,7 +2,6 @@ using Ha.Hocon;
 using Ha.InformationBase.Xml;
 using Ha.Policy.Scheduling;
 using Ha.Tests.Node;
-using Ha.Tests.Tidy;
 
 namespace Ha.Tests.Scheduling;
 

@@ -1,6 +1,8 @@
 using Ha.Hocon;
 using Ha.InformationBase.Xml;
 using Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Graph;
+using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Tests.Scheduling;
 

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Actions;
 
 namespace Ha.Tests.Scheduling;
 

@@ -2,6 +2,7 @@ using System.Text;
 using Ha.Hocon;
 using Ha.InformationBase.Xml;
 using Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Tests.Scheduling;
 

@@ -1,7 +1,9 @@
 using System.Xml.Linq;
 using Ha.Benchmarks.Fuzz;
-using Ha.Policy;
 using Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.CrmSimulate;
+using Ha.Policy.Scheduling.Graph;
+using Ha.Policy.Scheduling.Model;
 using Ha.Tests.Tidy;
 
 namespace Ha.Tests.Scheduling;

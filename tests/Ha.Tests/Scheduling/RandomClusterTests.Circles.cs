@@ -1,4 +1,5 @@
 using Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Graph;
 
 namespace Ha.Tests.Scheduling;
 

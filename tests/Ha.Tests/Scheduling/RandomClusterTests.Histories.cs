@@ -1,5 +1,3 @@
-using Ha.Policy.Scheduling;
-
 namespace Ha.Tests.Scheduling;
 
 /// <summary>What operations of the past, or under way, say of what is now.</summary>

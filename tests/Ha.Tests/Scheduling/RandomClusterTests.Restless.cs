@@ -1,5 +1,4 @@
-using Ha.Policy;
-using Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.CrmSimulate;
 
 namespace Ha.Tests.Scheduling;
 

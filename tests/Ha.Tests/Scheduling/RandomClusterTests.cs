@@ -1,8 +1,9 @@
 using Ha.Hocon;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
-using Ha.Policy;
 using Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.CrmSimulate;
+using Ha.Policy.Scheduling.Graph;
 
 namespace Ha.Tests.Scheduling;
 

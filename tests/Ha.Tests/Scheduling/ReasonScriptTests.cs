@@ -2,7 +2,6 @@ using System.Reflection;
 using System.Text.Json;
 using Ha.Policy;
 using Ha.Tests.Node;
-using Ha.Tests.Tidy;
 
 namespace Ha.Tests.Scheduling;
 

@@ -1,8 +1,9 @@
 using System.Globalization;
 using Ha.Hocon;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 using Ha.Policy;
+using Ha.Policy.Scheduling.CrmSimulate;
 using Ha.Tests.Tidy;
 
 namespace Ha.Tests.Scheduling;

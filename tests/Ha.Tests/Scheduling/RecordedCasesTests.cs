@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Ha.Policy;
+using Ha.Policy.Scheduling.CrmSimulate;
 using Ha.Tests.Tidy;
 
 namespace Ha.Tests.Scheduling;

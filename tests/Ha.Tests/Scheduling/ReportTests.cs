@@ -1,9 +1,10 @@
 using System.Globalization;
 using Ha.Hocon;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 using Ha.Policy;
 using Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Graph;
 using Ha.Tests.Xml;
 
 namespace Ha.Tests.Scheduling;

@@ -3,6 +3,7 @@ using System.Text;
 using Ha.Hocon;
 using Ha.InformationBase.Xml;
 using Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.CrmSimulate;
 
 namespace Ha.Tests.Scheduling;
 

@@ -1,5 +1,5 @@
-using Ha.InformationBase;
-using Ha.InformationBase.Tables;
+using Ha.InformationBase.ConfigFile.Tables;
+using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Trial;
 

@@ -1,7 +1,7 @@
 using Ha.Hocon;
-using Ha.InformationBase;
-using Ha.Resources;
-using Ha.Resources.BuiltIn;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Tests.Trial;
 
@@ -51,7 +51,7 @@ internal sealed class MarkerAgent(AgentSurroundings around) : IResourceAgents
             case "monitor":
                 var isOurs = await File.ReadAllTextAsync(path, cancel) == text;
                 await around.Facts.SetAttribute(
-                    Registration.NotePrefix + request.ResourceId, isOurs ? null : $"somebody wrote into {path}", cancel);
+                    $"{Registration.Type}-note-" + request.ResourceId, isOurs ? null : $"somebody wrote into {path}", cancel);
                 return Done(0);
             default:
                 return Done(3);

@@ -1,8 +1,7 @@
 using System.Net;
 using System.Net.NetworkInformation;
-using Ha.Resources.Vip;
-using Ha.Resources.Vrrp;
-using Ha.Resources.Vrrp.Capture;
+using Ha.Resources.Agents.Vip;
+using Ha.Vrrp.Capture;
 
 namespace Ha.Tests.Vrrp;
 

@@ -75,7 +75,7 @@ public sealed class CapturedFramesTests
         })
         {
             var file = CaptureFile.Of(magic, big, 1, (5, 7, frame), (6, 9, frame));
-            var (capture, error) = Ha.Resources.Vrrp.Capture.PacketCapture.Read(file);
+            var (capture, error) = Ha.Vrrp.Capture.PacketCapture.Read(file);
             Assert.Equal("", error);
             Assert.Equal([0, 1_000_000_000 + (2 * ticks)], capture!.Frames.Select(item => item.TimeNs));
             Assert.All(capture.Frames, item => Assert.Equal(14, item.Length));
@@ -90,7 +90,7 @@ public sealed class CapturedFramesTests
         "has frames of link type 101, which is neither Ethernet (1) nor Linux cooked (113, 276)")]
     public void What_is_no_capture_is_said_to_be_none(string hex, string expected)
     {
-        var (capture, error) = Ha.Resources.Vrrp.Capture.PacketCapture.Read(Convert.FromHexString(hex));
+        var (capture, error) = Ha.Vrrp.Capture.PacketCapture.Read(Convert.FromHexString(hex));
         Assert.Null(capture);
         Assert.Equal(expected, error);
     }
@@ -123,8 +123,8 @@ public sealed class CapturedFramesTests
         using (var json = new Utf8JsonWriter(line))
         {
             json.WriteStartObject();
-            Ha.Node.Views.CapturedFrameView.Write(
-                json, new(1, 0, 0, frame.Length), frame, (Ha.Resources.Vrrp.Capture.LinkType)link, out _);
+            Ha.Cli.Text.CapturedFrameView.Write(
+                json, new(1, 0, 0, frame.Length), frame, (Ha.Vrrp.Capture.LinkType)link, out _);
             json.WriteEndObject();
         }
 

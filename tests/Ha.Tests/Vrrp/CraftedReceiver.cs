@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
-using Ha.Resources.Vrrp;
+using Ha.Resources.Agents.Vip;
 
 namespace Ha.Tests.Vrrp;
 

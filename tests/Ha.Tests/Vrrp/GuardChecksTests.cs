@@ -1,8 +1,7 @@
-using Ha.InformationBase.Reader;
-using Ha.Resources.Vrrp;
-using Ha.Resources.Vrrp.Guard;
-using Ha.Resources.Vrrp.Link;
-using Ha.Resources.Vrrp.Plan;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Guard;
+using Ha.Vrrp.Network;
+using Ha.Vrrp.Protocol;
 using static Ha.Tests.Vrrp.RouterScript;
 
 namespace Ha.Tests.Vrrp;

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
-using Ha.Resources.Vrrp;
-using Ha.Resources.Vrrp.Capture;
+using Ha.Resources.Agents.Vip;
+using Ha.Vrrp.Capture;
+using Ha.Vrrp.Protocol;
 
 namespace Ha.Tests.Vrrp;
 

@@ -1,5 +1,5 @@
-using Ha.Resources.Vrrp;
-using Kind = Ha.Resources.Vrrp.VirtualRouterEventKind;
+using Ha.Vrrp.Protocol;
+using Kind = Ha.Vrrp.Protocol.VirtualRouterEventKind;
 using static Ha.Tests.Vrrp.RouterScript;
 
 namespace Ha.Tests.Vrrp;

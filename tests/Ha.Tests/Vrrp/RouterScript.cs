@@ -1,6 +1,7 @@
 using System.Globalization;
-using Ha.Resources.Vrrp;
-using Kind = Ha.Resources.Vrrp.VirtualRouterEventKind;
+using Ha.Resources.Agents.Vip;
+using Ha.Vrrp.Protocol;
+using Kind = Ha.Vrrp.Protocol.VirtualRouterEventKind;
 
 namespace Ha.Tests.Vrrp;
 

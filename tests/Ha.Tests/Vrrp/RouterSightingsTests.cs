@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Ha.Resources.Vrrp.Capture;
+using Ha.Vrrp.Capture;
 
 namespace Ha.Tests.Vrrp;
 

@@ -1,4 +1,4 @@
-using Ha.Resources.Vrrp;
+using Ha.Vrrp.Protocol;
 
 namespace Ha.Tests.Vrrp;
 

@@ -1,5 +1,6 @@
-using Ha.Resources.Vrrp;
-using Kind = Ha.Resources.Vrrp.VirtualRouterEventKind;
+using Ha.Resources.Agents.Vip;
+using Ha.Vrrp.Protocol;
+using Kind = Ha.Vrrp.Protocol.VirtualRouterEventKind;
 
 namespace Ha.Tests.Vrrp;
 

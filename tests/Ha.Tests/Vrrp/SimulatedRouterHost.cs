@@ -1,5 +1,6 @@
-using Ha.Resources.Vrrp;
-using Ha.Resources.Vrrp.Guard;
+using Ha.Resources.Agents.Vip;
+using Ha.Vrrp.Guard;
+using Ha.Vrrp.Protocol;
 
 namespace Ha.Tests.Vrrp;
 

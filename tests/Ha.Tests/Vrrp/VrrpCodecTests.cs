@@ -1,4 +1,5 @@
-using Ha.Resources.Vrrp;
+using Ha.Resources.Agents.Vip;
+using Ha.Vrrp.Protocol;
 
 namespace Ha.Tests.Vrrp;
 

@@ -1,8 +1,6 @@
 using System.Text;
 using Ha.Hocon;
-using Ha.InformationBase.Reader;
-using Ha.Resources.Vrrp;
-using Ha.Resources.Vrrp.Plan;
+using Ha.Vrrp.Config;
 
 namespace Ha.Tests.Vrrp;
 

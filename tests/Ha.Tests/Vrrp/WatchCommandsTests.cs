@@ -19,7 +19,7 @@ public sealed class WatchCommandsTests
         }
 
         var (old, next) = (Path.GetTempFileName(), Path.GetTempFileName());
-        var frame = Ha.Resources.Vip.AnnouncementCodec.GratuitousArp(
+        var frame = Ha.Resources.Agents.Vip.AnnouncementCodec.GratuitousArp(
             System.Net.IPAddress.Parse("10.0.0.100"), System.Net.NetworkInformation.PhysicalAddress.Parse("02:00:00:00:00:01"));
         await File.WriteAllBytesAsync(old, CaptureFile.Of(0xa1b2c3d4, false, 1, (5, 0, frame), (5, 250_000, frame)));
         await File.WriteAllBytesAsync(next, NextGeneration((5_000_000, frame), (5_250_000, frame)));

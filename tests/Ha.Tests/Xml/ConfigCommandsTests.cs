@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Ha.Api;
 using Ha.Hocon;
 using Ha.InformationBase.Xml;
 using Ha.Node.Commands;

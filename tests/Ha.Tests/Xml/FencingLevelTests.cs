@@ -1,6 +1,6 @@
 using Ha.Hocon;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 using Ha.InformationBase.Xml.Import;
 using Ha.Resources.Fencing;

@@ -1,6 +1,6 @@
 using System.Xml.Linq;
 using Ha.Hocon;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 
 namespace Ha.Tests.Xml;

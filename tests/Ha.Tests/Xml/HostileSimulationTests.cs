@@ -1,5 +1,5 @@
 using System.Text;
-using Ha.Node.Commands;
+using Ha.Api;
 using Ha.Tests.Node;
 
 namespace Ha.Tests.Xml;

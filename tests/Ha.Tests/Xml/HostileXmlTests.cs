@@ -1,6 +1,6 @@
 using System.Text;
 using Ha.Hocon;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 
 namespace Ha.Tests.Xml;

@@ -1,6 +1,7 @@
 using Ha.Hocon;
-using Ha.InformationBase.Reader;
-using Ha.InformationBase.Tables;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.ConfigFile.Tables;
+using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml.Import;
 
@@ -33,7 +34,7 @@ public static class CibImport
     /// <param name="original">As <see cref="CibXmlReader"/> gives it.</param>
     /// <param name="agents">What agents find wrong with it; null where nobody asks them.</param>
     public static ImportedCluster ToClusterFile(
-        Configuration original, IEnumerable<ConfigurationCheck>? agents = null)
+        Configuration original, AgentFileRules? agents = null)
     {
         var imported = WithDefaults(original);
         var notes = new ImportNotes();

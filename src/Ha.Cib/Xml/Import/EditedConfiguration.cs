@@ -1,6 +1,6 @@
-using Ha.Hocon;
-using Ha.InformationBase.Reader;
-using Ha.InformationBase.Tables;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.ConfigFile.Tables;
+using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml.Import;
 

@@ -1,3 +1,5 @@
+using Ha.InformationBase.Model;
+
 namespace Ha.InformationBase.Xml.Import;
 
 /// <summary>Fencing devices of cluster-glue ("external/..."), which only Linux-HA's own daemon can run: the fence agent

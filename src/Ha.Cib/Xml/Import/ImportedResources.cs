@@ -1,5 +1,6 @@
 using Ha.Hocon;
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml.Import;
 

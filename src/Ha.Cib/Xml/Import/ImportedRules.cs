@@ -1,4 +1,5 @@
-using Ha.InformationBase.Tables;
+using Ha.InformationBase.ConfigFile.Tables;
+using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml.Import;
 

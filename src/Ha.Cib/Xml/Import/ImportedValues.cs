@@ -1,6 +1,7 @@
 using System.Globalization;
 using Ha.Hocon;
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml.Import;
 

@@ -1,8 +1,11 @@
 using System.Globalization;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Policy.Rules;
+using Ha.Policy.Scheduling.Explain;
+using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Unpack;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>Settings of an operation as its agent is told them. Its definition's attributes come first, then its
 /// definition's blocks, then the defaults of operations.</summary>

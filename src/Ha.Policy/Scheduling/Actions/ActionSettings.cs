@@ -1,7 +1,7 @@
 using System.Globalization;
-using Ha.InformationBase;
+using Ha.Policy.Scheduling.Model;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>What is clear of an action as soon as it is made: its interval, its definition, what it must wait for.
 /// Settings that only agents are told are worked out when somebody asks (<see cref="ActionMeta"/>).</summary>

@@ -1,6 +1,7 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Policy.Scheduling.Unpack;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>The part of a history that counts: what happened from the last start on.</summary>
 internal sealed record ActiveEntries(List<HistoryEntry> Current)

@@ -1,4 +1,6 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>Actions of bundles: those of addresses, containers, connections, and of the clone inside.</summary>
 internal static class BundleActions

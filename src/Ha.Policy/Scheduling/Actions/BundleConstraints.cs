@@ -1,4 +1,6 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>Parts of a bundle: address, container, connection, and the clone inside.</summary>
 internal static class BundleConstraints

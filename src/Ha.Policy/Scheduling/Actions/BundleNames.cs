@@ -1,4 +1,7 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Unpack;
+
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>The address of a bundle's connection may be "#uname": the name of the host on which the container is.
 /// </summary>

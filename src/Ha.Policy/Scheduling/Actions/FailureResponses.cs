@@ -1,6 +1,6 @@
-using Ha.InformationBase;
+using Ha.Policy.Scheduling.Model;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>What a failure of an operation leads to. Source: Pacemaker Explained, "Operation properties".</summary>
 internal static class FailureResponses

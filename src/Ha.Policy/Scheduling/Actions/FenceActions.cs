@@ -1,6 +1,7 @@
 using System.Globalization;
+using Ha.Policy.Scheduling.Model;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>Actions on nodes that fencing devices do: reboot, off, on.</summary>
 internal static class FenceActions

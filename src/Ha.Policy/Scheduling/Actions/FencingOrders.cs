@@ -1,4 +1,6 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>What waits for the fencing of a node, and what it makes unnecessary.</summary>
 internal static class FencingOrders

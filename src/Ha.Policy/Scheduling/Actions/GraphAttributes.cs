@@ -1,6 +1,9 @@
 using System.Globalization;
+using Ha.Policy.Scheduling.Graph;
+using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Unpack;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>What an agent is told with an action of the graph.</summary>
 internal static class GraphAttributes

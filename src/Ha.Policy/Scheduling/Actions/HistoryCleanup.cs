@@ -1,4 +1,7 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Unpack;
+
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>Forgets: the history of a resource on a node, or its failures there.</summary>
 internal static class HistoryCleanup

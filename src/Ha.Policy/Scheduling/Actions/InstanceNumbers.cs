@@ -1,6 +1,7 @@
 using System.Globalization;
+using Ha.Policy.Scheduling.Model;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>Numbers of instances: the last part of their ids.</summary>
 internal static class InstanceNumbers

@@ -1,4 +1,6 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>Orderings that nobody wrote: those of groups, clones, bundles, probes and agents.</summary>
 internal static class InternalConstraints

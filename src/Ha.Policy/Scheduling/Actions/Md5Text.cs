@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Numerics;
 using System.Text;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>MD5 of a text, as the digests of parameters are written. Not the framework's: that one loads a library of
 /// ciphers, a fifth of the time in which a small cluster is planned, and refuses MD5 where the host is held to approved

@@ -1,4 +1,6 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>Live migration: migrate_to at the source, migrate_from at the target, then a stop at the source; the start
 /// at the target is a formality. Where something in between must restart, stop and start are done in earnest: the flags

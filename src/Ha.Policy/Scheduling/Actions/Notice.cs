@@ -1,4 +1,6 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>One round of notifications: what they are about, the points around it, and what agents are told.</summary>
 internal sealed class Notice

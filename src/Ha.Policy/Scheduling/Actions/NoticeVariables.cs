@@ -1,6 +1,7 @@
 using System.Text;
+using Ha.Policy.Scheduling.Model;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>What agents are told in a notification: who is active, who starts, stops, is promoted and so on.</summary>
 internal static class NoticeVariables

@@ -1,4 +1,6 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>Points before and after what a clone does, at which its instances are told. Source: Pacemaker
 /// Administration, "Clone resource agent requirements".</summary>

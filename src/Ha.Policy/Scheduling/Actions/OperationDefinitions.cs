@@ -1,6 +1,7 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Policy.Scheduling.Model;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>Which definition of an operation is meant.</summary>
 internal static class OperationDefinitions

@@ -1,7 +1,9 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Policy.Rules;
+using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Unpack;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>How an operation's parameters of today compare with those that it was done with.</summary>
 internal enum DigestResult

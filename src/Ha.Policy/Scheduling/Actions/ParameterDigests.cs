@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>Digests of parameters: MD5 over their XML form, sorted by name. They tell a change from none; they protect
 /// nothing.</summary>

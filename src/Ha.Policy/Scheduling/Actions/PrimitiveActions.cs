@@ -1,4 +1,6 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>Brings a primitive from the role and place that it has to those that it shall have.</summary>
 internal static class PrimitiveActions

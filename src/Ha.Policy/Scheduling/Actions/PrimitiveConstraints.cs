@@ -1,4 +1,6 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>What every primitive brings along.</summary>
 internal static class PrimitiveConstraints

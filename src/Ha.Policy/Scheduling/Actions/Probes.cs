@@ -1,4 +1,8 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Ordering;
+using Ha.Policy.Scheduling.Unpack;
+
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>Looks for resources on nodes where their state is not known.</summary>
 internal static class Probes

@@ -1,7 +1,8 @@
 using System.Globalization;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Policy.Scheduling.Model;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>Actions that recur: monitors of what is active, and of what must not be.</summary>
 internal static class RecurringActions

@@ -1,4 +1,6 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>Remote and guest nodes keep no memory of their own: that they are in maintenance, or no more, is written
 /// into their states by an action that stands for all of them.</summary>

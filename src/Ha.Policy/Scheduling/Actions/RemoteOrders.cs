@@ -1,4 +1,7 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Unpack;
+
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>State of the connection to a remote node, as far as actions behind it can count on it.</summary>
 internal enum RemoteState

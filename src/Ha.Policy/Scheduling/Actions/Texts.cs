@@ -1,6 +1,7 @@
 using Ha.InformationBase.Xml;
+using Ha.Policy.Scheduling.Model;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>Values as they are written, read.</summary>
 internal static class Texts

@@ -1,6 +1,8 @@
 using System.Text;
+using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Unpack;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>Unfencing: a node gets access to what its resources share before they are looked for or started there.
 /// Source: Pacemaker Explained, "Unfencing".</summary>

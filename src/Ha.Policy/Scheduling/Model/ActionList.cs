@@ -1,6 +1,6 @@
 using System.Collections;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Model;
 
 /// <summary>The actions of one resource in the order of their making, and beside it by key.</summary>
 internal sealed class ActionList : IEnumerable<PolicyAction>

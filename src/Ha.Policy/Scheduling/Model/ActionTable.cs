@@ -1,7 +1,8 @@
 using System.Globalization;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Policy.Scheduling.Actions;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Model;
 
 /// <summary>Makes actions, one for each resource, key and node, and orders them.</summary>
 internal static class ActionTable

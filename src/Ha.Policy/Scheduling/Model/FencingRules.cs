@@ -1,4 +1,4 @@
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Model;
 
 /// <summary>May a node be fenced. Source: Pacemaker Explained, "Fencing", and notes on quorum there.</summary>
 internal static class FencingRules

@@ -1,4 +1,4 @@
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Model;
 
 /// <summary>A set of nodes, by their index.</summary>
 internal sealed class NodeSet(int nodeCount)

@@ -1,4 +1,4 @@
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Model;
 
 /// <summary>Scores by node: which nodes a resource may use at all, and how much it wants each. Scores are plain numbers
 /// with ±1,000,000 for infinity.</summary>
@@ -113,7 +113,7 @@ internal static class Scores
             return otherwise;
         }
 
-        if (InformationBase.Score.TryParse(text, out var score))
+        if (Ha.InformationBase.Model.Score.TryParse(text, out var score))
         {
             return score.Value;
         }
@@ -124,6 +124,6 @@ internal static class Scores
             length++;
         }
 
-        return InformationBase.Score.TryParse(text[..length], out score) ? score.Value : otherwise;
+        return Ha.InformationBase.Model.Score.TryParse(text[..length], out score) ? score.Value : otherwise;
     }
 }

@@ -1,6 +1,6 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Model;
 
 /// <summary>How two actions of an ordering depend on each other. Several may hold at once.</summary>
 [Flags]

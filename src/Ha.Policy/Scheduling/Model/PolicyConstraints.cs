@@ -1,6 +1,6 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Model;
 
 /// <summary>A location constraint (or one rule of it) on one resource: scores for nodes.</summary>
 internal sealed class PolicyLocation

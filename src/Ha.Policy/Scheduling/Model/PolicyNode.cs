@@ -1,6 +1,6 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Model;
 
 /// <summary>A node, as this run sees it.</summary>
 internal sealed class PolicyNode
@@ -79,7 +79,7 @@ internal sealed class PolicyNode
     /// <summary>Permanent and transient attributes with #uname, #id and so on; the transient ones win.</summary>
     public Dictionary<string, string> Attributes { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Fail counts by resource, as they were read. Owned by <see cref="Scheduling.FailCounts"/>.</summary>
+    /// <summary>Fail counts by resource, as they were read. Owned by <see cref="Ha.Policy.Scheduling.Unpack.FailCounts"/>.</summary>
     public Dictionary<string, List<(string Instance, int Count, long Last)>>? FailCounts { get; set; }
 
     /// <summary>Capacities that are left. Null where the node has none.</summary>

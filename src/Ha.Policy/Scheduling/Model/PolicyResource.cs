@@ -1,6 +1,8 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Policy.Scheduling.Actions;
+using Ha.Policy.Scheduling.Unpack;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Model;
 
 /// <summary>A resource or an instance of one: what is known of it, and what is decided so far. Stages before the
 /// placement fill the first half, the placement and the actions the rest.</summary>

@@ -1,6 +1,6 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Model;
 
 /// <summary>One run of the policy engine: everything that its stages work on. It lives as long as the run and is never
 /// seen outside: what leaves is a <see cref="TransitionGraph"/> and a report, both immutable.</summary>

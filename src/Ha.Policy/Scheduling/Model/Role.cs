@@ -1,4 +1,4 @@
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Model;
 
 /// <summary>What an instance is, or shall be. In rising order: each includes what the one before it has.</summary>
 internal enum Role

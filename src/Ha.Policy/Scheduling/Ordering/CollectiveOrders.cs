@@ -1,4 +1,7 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Placement;
+
+namespace Ha.Policy.Scheduling.Ordering;
 
 /// <summary>Orderings of groups, clones and bundles: what they mean for their parts.</summary>
 internal static class CollectiveOrders

@@ -1,4 +1,6 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Ordering;
 
 /// <summary>A start or promotion that cannot run takes along what must be where that resource is.</summary>
 internal static class ColocationBlocks

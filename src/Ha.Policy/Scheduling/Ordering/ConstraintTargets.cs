@@ -1,7 +1,8 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Policy.Rules;
+using Ha.Policy.Scheduling.Model;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Ordering;
 
 /// <summary>What ids in constraints stand for: resources, tags, templates.</summary>
 internal static class ConstraintTargets

@@ -1,4 +1,8 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Actions;
+using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Unpack;
+
+namespace Ha.Policy.Scheduling.Ordering;
 
 /// <summary>Two collections of which each instance waits only for the other's instance on its own node.</summary>
 internal static class Interleaving

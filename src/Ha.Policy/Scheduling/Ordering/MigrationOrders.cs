@@ -1,4 +1,6 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Ordering;
 
 /// <summary>What an ordering of starts and stops means for resources that migrate instead.</summary>
 internal static class MigrationOrders

@@ -1,6 +1,7 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Policy.Scheduling.Model;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Ordering;
 
 /// <summary>Ordering constraints and their sets, as orderings between tasks of resources.</summary>
 internal static class OrderConstraints

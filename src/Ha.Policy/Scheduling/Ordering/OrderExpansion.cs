@@ -1,6 +1,7 @@
 using System.Globalization;
+using Ha.Policy.Scheduling.Model;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Ordering;
 
 /// <summary>Orderings that are given by resource and key become orderings between actions.</summary>
 internal static class OrderExpansion

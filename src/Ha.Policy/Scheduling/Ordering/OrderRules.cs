@@ -1,4 +1,6 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Ordering;
 
 /// <summary>What each kind of ordering does to a pair of actions.</summary>
 internal static class OrderRules

@@ -1,4 +1,7 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Actions;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Ordering;
 
 /// <summary>Orderings, expanded to actions, and their flags propagated to a fixed point.</summary>
 internal static class OrderStages

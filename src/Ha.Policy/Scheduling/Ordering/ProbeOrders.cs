@@ -1,4 +1,7 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Unpack;
+
+namespace Ha.Policy.Scheduling.Ordering;
 
 /// <summary>What must wait until a resource has been looked for: starts of instances, restarts of what follows, and
 /// whatever is ordered after its stop.</summary>

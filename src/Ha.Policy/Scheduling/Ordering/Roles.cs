@@ -1,4 +1,6 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Ordering;
 
 /// <summary>Role and place of a resource as a whole.</summary>
 internal static class Roles

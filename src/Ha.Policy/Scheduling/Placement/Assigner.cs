@@ -1,4 +1,8 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Explain;
+using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Unpack;
+
+namespace Ha.Policy.Scheduling.Placement;
 
 /// <summary>Places resources one after the other. What another one depends on is placed before it.</summary>
 internal sealed class Assigner(PolicyRun run)

@@ -1,4 +1,6 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Placement;
 
 /// <summary>Places the containers of a bundle, then what goes with them, then what runs inside.</summary>
 internal static class BundleAssignment

@@ -1,4 +1,8 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Ordering;
+using Ha.Policy.Scheduling.Unpack;
+
+namespace Ha.Policy.Scheduling.Placement;
 
 /// <summary>What the places of a clone's or a bundle's instances mean for a dependent.</summary>
 internal static class CollectiveColocations

@@ -1,4 +1,6 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Placement;
 
 /// <summary>Which colocations bear on a resource: its own, and those that it has from what it is part of.</summary>
 internal static class ColocationLists

@@ -1,6 +1,8 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Ordering;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Placement;
 
 /// <summary>What colocations do to scores, in words. Called only while somebody wants reasons.</summary>
 internal static class ColocationTexts

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
+using Ha.Policy.Scheduling.Model;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Placement;
 
 /// <summary>What dependents wish, as scores for their primary: a resource would rather go where those can follow.
 /// </summary>

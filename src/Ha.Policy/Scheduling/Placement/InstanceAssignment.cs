@@ -1,4 +1,7 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Explain;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Placement;
 
 /// <summary>Spreads instances of a clone (or containers of a bundle) over nodes: first those that can stay where they
 /// are, then the rest.</summary>

@@ -1,6 +1,7 @@
 using System.Globalization;
+using Ha.Policy.Scheduling.Model;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Placement;
 
 /// <summary>In which order instances are placed: first those that least should move.</summary>
 internal static class InstanceOrder

@@ -1,4 +1,6 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Placement;
 
 /// <summary>Colocations that groups and containers bring along, and nodes that are nothing for connections.</summary>
 internal static class InternalColocations

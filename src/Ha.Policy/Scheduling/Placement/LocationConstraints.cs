@@ -1,8 +1,11 @@
 using System.Text.RegularExpressions;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Policy.Rules;
+using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Ordering;
+using Ha.Policy.Scheduling.Unpack;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Placement;
 
 /// <summary>Location constraints: by resource, tag, template, pattern or set; by node or rules.</summary>
 internal static class LocationConstraints

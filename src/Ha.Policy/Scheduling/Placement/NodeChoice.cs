@@ -1,6 +1,7 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Policy.Scheduling.Model;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Placement;
 
 /// <summary>Which of the allowed nodes is the best. Source: Pacemaker Explained, "Scores" and "Utilization and
 /// Placement Strategy".</summary>

@@ -1,6 +1,9 @@
 using System.Globalization;
+using Ha.Policy.Scheduling.Explain;
+using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Unpack;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Placement;
 
 /// <summary>What bears on a node before anything is placed: locks, locations, stickiness, fail counts, discovery.
 /// </summary>

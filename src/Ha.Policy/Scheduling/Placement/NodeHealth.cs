@@ -1,4 +1,8 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Explain;
+using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Unpack;
+
+namespace Ha.Policy.Scheduling.Placement;
 
 /// <summary>What a node's health is worth to every resource. Source: Pacemaker Explained, "Tracking Node Health".
 /// </summary>

@@ -1,4 +1,6 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Placement;
 
 /// <summary>In which order resources are placed. The order of the run is by priority; where capacities count, what has
 /// the clearer wish comes first among those of one priority.</summary>

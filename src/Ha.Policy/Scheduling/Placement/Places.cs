@@ -1,4 +1,6 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Placement;
 
 /// <summary>Where resources are, and whether nodes can take them.</summary>
 internal static class Places

@@ -1,4 +1,7 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Ordering;
+
+namespace Ha.Policy.Scheduling.Placement;
 
 /// <summary>Which instances of a promotable clone are promoted, once all of them have their nodes.</summary>
 internal static class Promotion

@@ -1,4 +1,6 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Placement;
 
 /// <summary>Promotion scores that agents keep as node attributes. Source: Pacemaker Administration, "Clone resource
 /// agents".</summary>
@@ -47,7 +49,7 @@ internal static class PromotionScores
             return false;
         }
 
-        var end = since + Live.LiveInput.ProgramGraceSeconds;
+        var end = since + Ha.Policy.Live.LiveInput.ProgramGraceSeconds;
         run.Recheck(end, "a new program's promotion scores");
         return run.Now < end;
     }

@@ -1,4 +1,6 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Placement;
 
 /// <summary>Scores as lines of text, in the form of Pacemaker's crm_simulate: its functions' names stand in front.
 /// </summary>

@@ -1,6 +1,9 @@
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
+using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Ordering;
+using Ha.Policy.Scheduling.Unpack;
 
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Placement;
 
 /// <summary>Resources that may run only where a ticket is. Source: Pacemaker Explained, "Multi-Site Clusters and
 /// Tickets".</summary>

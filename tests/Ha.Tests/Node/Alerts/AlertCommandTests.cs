@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
-using Ha.InformationBase;
-using Ha.Node.Commands;
+using Ha.Api;
+using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Node.Alerts;
 

@@ -1,7 +1,8 @@
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
 using Ha.Node.Alerts;
-using Ha.Resources;
+using Ha.Resources.Secrets;
 
 namespace Ha.Tests.Node.Alerts;
 

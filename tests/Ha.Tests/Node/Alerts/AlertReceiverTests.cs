@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Node.Alerts;
-using Ha.Resources;
+using Ha.Resources.Secrets;
 
 namespace Ha.Tests.Node.Alerts;
 

@@ -1,8 +1,9 @@
-using Ha.Actors.Cluster;
+using Ha.Actors.Replication;
 using Ha.History;
-using Ha.InformationBase;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
 using Ha.Node.Alerts;
-using Ha.Node.Hosting;
+using Ha.Node.Events;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Ha.Tests.Node.Alerts;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Ha.InformationBase;
+using Ha.InformationBase.Model;
 using Ha.Node.Alerts;
 
 namespace Ha.Tests.Node.Alerts;

@@ -2,12 +2,13 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text;
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
 using Ha.Node.Api;
-using Ha.Node.Hosting;
 using Ha.Node.Metrics;
-using Ha.Node.Page;
+using Ha.Node.Settings;
+using Ha.Node.Web;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Ha.Tests.Node.Metrics;

@@ -1,14 +1,14 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Ha.Actors.Cluster;
-using Ha.InformationBase;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
 using Ha.Node.Alerts;
 using Ha.Node.Api;
 using Ha.Node.Metrics;
-using Ha.Node.Vrrp;
-using Ha.Resources.Vrrp.Control;
 using Ha.Tests.Tidy;
+using Ha.Vrrp.Daemon;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Ha.Tests.Node.Metrics;

@@ -1,4 +1,4 @@
-using Ha.Resources.Groups;
+using Ha.Resources.Linux.Cgroups;
 
 namespace Ha.Tests.Resources.Groups;
 

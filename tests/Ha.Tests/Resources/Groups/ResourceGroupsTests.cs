@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
-using Ha.InformationBase;
-using Ha.Resources;
-using Ha.Resources.Groups;
-using Ha.Resources.Ocf;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.Ocf;
+using Ha.Resources.Linux.Cgroups;
+using Ha.Resources.Linux.Processes;
 
 namespace Ha.Tests.Resources.Groups;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
-using Ha.InformationBase;
-using Ha.Resources.Vrrp;
-using Ha.Resources.Vrrp.Cluster;
+using Ha.InformationBase.Model;
+using Ha.Vrrp.Cluster;
+using Ha.Vrrp.Protocol;
 
 namespace Ha.Tests.Vrrp.Cluster;
 

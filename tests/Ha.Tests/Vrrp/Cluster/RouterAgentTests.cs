@@ -1,7 +1,5 @@
-using Ha.InformationBase;
-using Ha.Resources;
-using Ha.Resources.Vrrp;
-using Ha.Resources.Vrrp.Cluster;
+using Ha.Vrrp.Cluster;
+using Ha.Vrrp.Protocol;
 
 namespace Ha.Tests.Vrrp.Cluster;
 

@@ -1,8 +1,7 @@
-using Ha.InformationBase;
-using Ha.Resources;
-using Ha.Resources.BuiltIn;
-using Ha.Resources.Vrrp;
-using Ha.Resources.Vrrp.Cluster;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.BuiltIn;
+using Ha.Vrrp.Cluster;
 
 namespace Ha.Tests.Vrrp.Cluster;
 

@@ -1,10 +1,11 @@
 using System.Text;
 using Ha.Hocon;
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Ha.Node;
-using Ha.Resources.Vrrp;
-using Ha.Resources.Vrrp.Plan;
+using Ha.Resources.Agents.Vip;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Protocol;
 
 namespace Ha.Tests.Vrrp.Cluster;
 
@@ -125,7 +126,7 @@ public sealed class RouterFileTests
     [
         .. ClusterFileReader.Read(
             [("c.conf", Encoding.UTF8.GetBytes(text))], new NoHoconFiles(),
-            new HoconEnvironment(new HashSet<string>(), _ => null), BuiltInAgents.FileChecks).Diagnostics
+            new HoconEnvironment(new HashSet<string>(), _ => null), BuiltInAgents.Catalog.FileRules).Diagnostics
             .Where(item => item.Severity == Severity.Error)
             .Select(item => $"{item.At.Line}:{item.At.Column} {item.Message} {item.Fix}"),
     ];

@@ -1,7 +1,7 @@
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
-using Ha.Resources.Vrrp;
-using Ha.Resources.Vrrp.Cluster;
+using Ha.InformationBase.Model;
+using Ha.Vrrp.Cluster;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Protocol;
 
 namespace Ha.Tests.Vrrp.Cluster;
 

@@ -1,8 +1,7 @@
 using System.Text;
-using Ha.InformationBase.Keepalived;
-using Ha.InformationBase.Reader;
-using Ha.Resources.Vrrp;
-using Ha.Resources.Vrrp.Plan;
+using Ha.Resources.Agents.Vip;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Keepalived;
 
 namespace Ha.Tests.Vrrp.Keepalived;
 

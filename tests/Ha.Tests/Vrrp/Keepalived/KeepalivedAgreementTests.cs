@@ -2,13 +2,12 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
-using Ha.InformationBase.Keepalived;
-using Ha.InformationBase.Reader;
-using Ha.InformationBase.Routes;
-using Ha.Resources.Vrrp;
-using Ha.Resources.Vrrp.Link;
-using Ha.Resources.Vrrp.Plan;
+using Ha.Resources.Agents.Vip;
 using Ha.Tests.Resources;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Config.Routes;
+using Ha.Vrrp.Keepalived;
+using Ha.Vrrp.Network;
 
 namespace Ha.Tests.Vrrp.Keepalived;
 

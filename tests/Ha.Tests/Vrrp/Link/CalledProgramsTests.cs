@@ -1,10 +1,9 @@
-using Ha.InformationBase;
-using Ha.InformationBase.Reader;
-using Ha.Resources.Vrrp;
-using Ha.Resources.Vrrp.Notify;
-using Ha.Resources.Vrrp.Plan;
-using Ha.Resources.Vrrp.Track;
+using Ha.InformationBase.Model;
 using Ha.Tests.Hocon;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Notify;
+using Ha.Vrrp.Protocol;
+using Ha.Vrrp.Track;
 
 namespace Ha.Tests.Vrrp.Link;
 

@@ -1,8 +1,8 @@
-using Ha.InformationBase.Routes;
-using Ha.Resources.Vip;
-using Ha.Resources.Vrrp;
-using Ha.Resources.Vrrp.Link;
+using Ha.Resources.Linux.Rtnetlink;
 using Ha.Tests.Resources;
+using Ha.Vrrp.Config.Routes;
+using Ha.Vrrp.Network;
+using Ha.Vrrp.Protocol;
 
 namespace Ha.Tests.Vrrp.Link;
 

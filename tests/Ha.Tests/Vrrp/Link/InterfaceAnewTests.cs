@@ -1,8 +1,7 @@
 using System.Text;
-using Ha.InformationBase.Reader;
-using Ha.Resources.Vrrp.Link;
-using Ha.Resources.Vrrp.Plan;
 using Ha.Tests.Resources;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Network;
 
 namespace Ha.Tests.Vrrp.Link;
 

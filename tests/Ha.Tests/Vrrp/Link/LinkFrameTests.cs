@@ -1,7 +1,8 @@
 using System.Net;
 using System.Net.NetworkInformation;
-using Ha.Resources.Vip;
-using Ha.Resources.Vrrp.Link;
+using Ha.Resources.Agents.Vip;
+using Ha.Resources.Linux.Rtnetlink;
+using Ha.Vrrp.Network;
 
 namespace Ha.Tests.Vrrp.Link;
 

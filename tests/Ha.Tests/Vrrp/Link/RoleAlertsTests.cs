@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Ha.InformationBase.Reader;
-using Ha.Resources.Vrrp;
-using Ha.Resources.Vrrp.Notify;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Notify;
+using Ha.Vrrp.Protocol;
 
 namespace Ha.Tests.Vrrp.Link;
 

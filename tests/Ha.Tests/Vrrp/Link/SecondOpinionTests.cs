@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.NetworkInformation;
-using Ha.Resources.Vip;
-using Ha.Resources.Vrrp;
-using Ha.Resources.Vrrp.Link;
+using Ha.Resources.Agents.Vip;
+using Ha.Vrrp.Network;
+using Ha.Vrrp.Protocol;
 using PacketDotNet;
 using PacketDotNet.Ndp;
 

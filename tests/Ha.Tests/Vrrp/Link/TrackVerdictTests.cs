@@ -1,6 +1,6 @@
-using Ha.InformationBase.Reader;
-using Ha.Resources.Vrrp.Link;
-using Ha.Resources.Vrrp.Track;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Network;
+using Ha.Vrrp.Track;
 
 namespace Ha.Tests.Vrrp.Link;
 

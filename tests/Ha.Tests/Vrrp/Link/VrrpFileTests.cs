@@ -1,7 +1,6 @@
 using System.Text;
-using Ha.InformationBase.Reader;
-using Ha.Resources.Vrrp;
-using Ha.Resources.Vrrp.Plan;
+using Ha.Resources.Agents.Vip;
+using Ha.Vrrp.Config;
 
 namespace Ha.Tests.Vrrp.Link;
 

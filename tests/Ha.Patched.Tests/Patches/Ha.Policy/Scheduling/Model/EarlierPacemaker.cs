@@ -1,4 +1,4 @@
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Model;
 
 /// <summary>Which rules of an earlier Pacemaker plans are made by.</summary>
 public static class EarlierPacemaker

@@ -1,4 +1,4 @@
-namespace Ha.Policy.Scheduling;
+namespace Ha.Policy.Scheduling.Model;
 
 /// <summary>What Pacemaker 2.1.5 does otherwise than we: rules that 3.0.2 has no more, and faults. No plan is made
 /// with them: comparisons with an installed `crm_simulate` 2.1.5 ask with them, to show that a difference comes from

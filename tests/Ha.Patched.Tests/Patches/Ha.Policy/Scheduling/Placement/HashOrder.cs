@@ -1,4 +1,6 @@
-namespace Ha.Policy.Scheduling;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.Placement;
 
 /// <summary>The order in which a hash table of GLib gives nodes back, by their ids: Pacemaker takes the first of equal
 /// ones in it. For comparisons alone, see <see cref="EarlierRules.NodesByHash"/>.</summary>

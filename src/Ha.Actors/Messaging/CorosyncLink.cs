@@ -1,0 +1,383 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using System.Text;
+using Ha.InformationBase.Model;
+
+namespace Ha.Actors.Messaging;
+
+/// <summary>The link over corosync: a process group for messages, votequorum for quorum. One thread connects and
+/// dispatches; it never waits inside of a callback. Sending is done under a lock, since a handle is not safe for two
+/// senders.</summary>
+/// <param name="group">Name of the process group, at most 128 bytes.</param>
+/// <param name="self">This node's own name.</param>
+/// <param name="allowPlaintext">Go on although the ring is not encrypted.</param>
+public sealed unsafe class CorosyncLink(string group, string self, bool allowPlaintext) : IClusterLink, IDisposable
+{
+    private const int PollTimeoutMs = 200;
+    private const short PollIn = 1;
+    private const int MaxNodes = 384;
+    private const int MinRetryMs = 20;
+    private const int MaxRetryMs = 500;
+
+    // A list that is read again without a change of the members is seen after 30 s.
+    private const int MaxQuietPolls = 150;
+
+    private readonly Lock _gate = new();
+    private readonly ManualResetEventSlim _stopping = new();
+    private Action<LinkEvent> _onEvent = static _ => { };
+    private Thread? _thread;
+    private GCHandle _self;
+    private ulong _cpg;
+    private ulong _quorum;
+    private int _quietPolls;
+    private volatile CorosyncConfiguration? _configuration;
+
+    private volatile IReadOnlyCollection<IPAddress> _ringAddresses = [];
+
+    /// <summary>Addresses that the nodes' corosync speaks from, as far as they are known: names in its list are looked
+    /// up beside all else, so nobody who asks waits for a name server.</summary>
+    public IReadOnlyCollection<IPAddress> RingAddresses => _ringAddresses;
+
+    /// <inheritdoc/>
+    public void Start(Action<LinkEvent> onEvent)
+    {
+        _onEvent = onEvent;
+        _self = GCHandle.Alloc(this);
+        _thread = new Thread(Loop) { IsBackground = true, Name = "corosync" };
+        _thread.Start();
+    }
+
+    /// <inheritdoc/>
+    public void Stop()
+    {
+        _stopping.Set();
+        if (_thread is not null && _thread != Thread.CurrentThread)
+        {
+            _thread.Join();
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        Stop();
+        _stopping.Dispose();
+    }
+
+    /// <inheritdoc/>
+    public SendOutcome Multicast(ReadOnlyMemory<byte> message)
+    {
+        lock (_gate)
+        {
+            if (_cpg == 0)
+            {
+                return SendOutcome.Lost;
+            }
+
+            fixed (byte* start = message.Span)
+            {
+                var piece = new Corosync.IoVector { Start = start, Length = (nuint)message.Length };
+                return Corosync.CpgMulticast(_cpg, Corosync.AgreedOrder, &piece, 1) switch
+                {
+                    Corosync.Ok => SendOutcome.Sent,
+                    Corosync.TryAgain => SendOutcome.TryAgain,
+                    _ => SendOutcome.Lost,
+                };
+            }
+        }
+    }
+
+    private void Loop()
+    {
+        var retryMs = MinRetryMs;
+        var said = "";
+        while (!_stopping.IsSet)
+        {
+            string why;
+            try
+            {
+                why = Connect();
+                if (why.Length == 0)
+                {
+                    retryMs = MinRetryMs;
+                    said = "";
+                    why = Dispatch();
+                }
+            }
+            catch (DllNotFoundException e)
+            {
+                why = $"corosync's libraries are not installed: {e.Message}";
+                retryMs = MaxRetryMs;
+            }
+            catch (EntryPointNotFoundException e)
+            {
+                why = $"corosync's libraries are too old: install corosync 3.1 or a later one ({e.Message})";
+                retryMs = MaxRetryMs;
+            }
+
+            Disconnect();
+            if (why != said && !_stopping.IsSet)
+            {
+                said = why;
+                _onEvent(new LinkEvent.Lost(why));
+            }
+
+            _stopping.Wait(retryMs);
+            retryMs = Math.Min(retryMs * 2, MaxRetryMs);
+        }
+
+        _self.Free();
+    }
+
+    // What corosync runs with, or why this node cannot work with it.
+    private CorosyncConfiguration? ReadConfiguration(out string why)
+    {
+        if (CorosyncConfiguration.Read(out var error) is not { } read)
+        {
+            why = Explain("cmap_initialize", error);
+            return null;
+        }
+
+        why = read.Nodes.IsEmpty ? "corosync.conf has no nodelist; where it has one now, restart corosync"
+            : read.IsEncrypted || allowPlaintext ? ""
+            : "the ring is not encrypted: set crypto_cipher and crypto_hash in corosync.conf, and restart corosync, "
+                + "which goes on with what it read at its start; or allow-plaintext-ring = true in node.conf";
+        return why.Length == 0 ? read : null;
+    }
+
+    private string Connect()
+    {
+        if (ReadConfiguration(out var why) is not { } read)
+        {
+            return why;
+        }
+
+        ulong cpg;
+        var model = new Corosync.CpgModel
+        {
+            Model = 1,
+            Deliver = &OnDeliver,
+            Members = &OnMembers,
+            Totem = &OnTotem,
+            Flags = Corosync.DeliverInitialTotem,
+        };
+        var result = Corosync.CpgInitialize(&cpg, 1, &model, GCHandle.ToIntPtr(_self));
+        if (result != Corosync.Ok)
+        {
+            return Explain("cpg_model_initialize", result);
+        }
+
+        lock (_gate)
+        {
+            _cpg = cpg;
+        }
+
+        uint local;
+        result = Corosync.CpgLocal(cpg, &local);
+        if (result != Corosync.Ok)
+        {
+            return Explain("cpg_local_get", result);
+        }
+
+        var refusal = NodeListChecks.Refusal(self, local, read.Nodes);
+        if (refusal.Length > 0)
+        {
+            return refusal;
+        }
+
+        ulong quorum;
+        uint type;
+        var quorumModel = new Corosync.QuorumModel { Model = 1, Changed = &OnQuorum };
+        result = Corosync.QuorumInitialize(&quorum, 1, &quorumModel, &type, GCHandle.ToIntPtr(_self));
+        if (result != Corosync.Ok)
+        {
+            return Explain("quorum_model_initialize", result);
+        }
+
+        _quorum = quorum;
+        refusal = NodeListChecks.RefusalOfQuorum(type);
+        if (refusal.Length > 0)
+        {
+            return refusal;
+        }
+
+        Take(read);
+        _onEvent(new LinkEvent.Connected(
+            new LinkMember(local, (uint)Environment.ProcessId), self, read.Nodes, read.IsTwoNode));
+        var groupName = Name();
+        result = Corosync.CpgJoin(cpg, &groupName);
+        if (result != Corosync.Ok)
+        {
+            return Explain("cpg_join", result);
+        }
+
+        result = Corosync.QuorumTrack(quorum, Corosync.TrackCurrentAndChanges);
+        return result == Corosync.Ok ? "" : Explain("quorum_trackstart", result);
+    }
+
+    private string Dispatch()
+    {
+        int cpgDescriptor, quorumDescriptor;
+        _ = Corosync.CpgDescriptor(_cpg, &cpgDescriptor);
+        _ = Corosync.QuorumDescriptor(_quorum, &quorumDescriptor);
+        var entries = stackalloc Corosync.PollEntry[2];
+        while (!_stopping.IsSet)
+        {
+            entries[0] = new Corosync.PollEntry { Descriptor = cpgDescriptor, Events = PollIn };
+            entries[1] = new Corosync.PollEntry { Descriptor = quorumDescriptor, Events = PollIn };
+            if (Corosync.Poll(entries, 2, PollTimeoutMs) == 0 && ++_quietPolls >= MaxQuietPolls)
+            {
+                ReadAgain();
+            }
+
+            if (entries[0].Happened != 0 && Corosync.CpgDispatch(_cpg,
+                Corosync.DispatchAll) is var cpg and not Corosync.Ok
+                and not Corosync.TryAgain)
+            {
+                return Explain("corosync is gone: cpg_dispatch", cpg);
+            }
+
+            if (entries[1].Happened != 0
+                && Corosync.QuorumDispatch(_quorum, Corosync.DispatchAll) is var quorum and not Corosync.Ok
+                and not Corosync.TryAgain)
+            {
+                return Explain("corosync is gone: quorum_dispatch", quorum);
+            }
+        }
+
+        return "stopped";
+    }
+
+    private void Disconnect()
+    {
+        ulong cpg, quorum;
+        lock (_gate)
+        {
+            (cpg, quorum) = (_cpg, _quorum);
+            (_cpg, _quorum) = (0, 0);
+        }
+
+        if (cpg != 0)
+        {
+            if (_stopping.IsSet)
+            {
+                var name = Name();
+                _ = Corosync.CpgLeave(cpg, &name);
+            }
+
+            _ = Corosync.CpgFinalize(cpg);
+        }
+
+        if (quorum != 0)
+        {
+            _ = Corosync.QuorumFinalize(quorum);
+        }
+    }
+
+    // Said before the members' change that it may explain. The answer takes corosync well under a millisecond.
+    private void ReadAgain()
+    {
+        _quietPolls = 0;
+        if (CorosyncConfiguration.Read(out _) is { Nodes.IsEmpty: false } read && read != _configuration)
+        {
+            Take(read);
+            _onEvent(new LinkEvent.NodesRead(read.Nodes, read.IsTwoNode));
+        }
+    }
+
+    private void Take(CorosyncConfiguration read)
+    {
+        _configuration = read;
+        _ringAddresses = [.. read.RingAddresses.Where(name => IPAddress.TryParse(name, out _)).Select(IPAddress.Parse)];
+        if (_ringAddresses.Count < read.RingAddresses.Count)
+        {
+            _ = Task.Run(() => _ringAddresses = [.. read.RingAddresses.SelectMany(AddressesOf)]);
+        }
+    }
+
+    private static IPAddress[] AddressesOf(string name)
+    {
+        try
+        {
+            return IPAddress.TryParse(name, out var address) ? [address] : Dns.GetHostAddresses(name);
+        }
+        catch (SocketException)
+        {
+            // Corosync had it in its time; now nobody knows it.
+            return [];
+        }
+    }
+
+    private Corosync.GroupName Name()
+    {
+        var name = default(Corosync.GroupName);
+        name.Length = (uint)Encoding.UTF8.GetBytes(group, new Span<byte>(name.Value, 128));
+        return name;
+    }
+
+    private static string Explain(string call, int code) => code switch
+    {
+        2 => $"{call}: corosync is not running, or its connection broke",
+        6 => $"{call}: corosync is busy",
+        11 => $"{call}: no permission; run as root, or list this user in /etc/corosync/uidgid.d",
+        _ => $"{call}: error {code}",
+    };
+
+    private static CorosyncLink LinkOf(nint context) => (CorosyncLink)GCHandle.FromIntPtr(context).Target!;
+
+    private static CorosyncLink OfGroup(ulong handle)
+    {
+        nint context;
+        _ = Corosync.CpgContext(handle, &context);
+        return LinkOf(context);
+    }
+
+    [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
+    private static void OnDeliver(
+        ulong handle, Corosync.GroupName* name, uint nodeId, uint processId, byte* message, nuint length)
+    {
+        var bytes = length <= int.MaxValue ? new ReadOnlySpan<byte>(message, (int)length).ToArray() : [];
+        OfGroup(handle)._onEvent(new LinkEvent.Delivered(new LinkMember(nodeId, processId), bytes));
+    }
+
+    [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
+    private static void OnMembers(
+        ulong handle, Corosync.GroupName* name, Corosync.Address* members, nuint memberCount, Corosync.Address* left,
+        nuint leftCount, Corosync.Address* joined, nuint joinedCount)
+    {
+        var link = OfGroup(handle);
+        link.ReadAgain();
+        link._onEvent(new LinkEvent.MembersChanged(
+            ListOf(members, memberCount), ListOf(joined, joinedCount), ListOf(left, leftCount)));
+    }
+
+    [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
+    private static void OnTotem(ulong handle, Corosync.Ring ring, uint count, uint* nodes) =>
+        OfGroup(handle)._onEvent(new LinkEvent.RingChanged(new RingId(ring.NodeId, ring.Sequence), NumbersOf(nodes,
+            count)));
+
+    [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
+    private static void OnQuorum(ulong handle, uint isQuorate, Corosync.Ring ring, uint count, uint* nodes)
+    {
+        nint context;
+        _ = Corosync.QuorumContext(handle, &context);
+        LinkOf(context)._onEvent(new LinkEvent.QuorumChanged(
+            new RingId(ring.NodeId, ring.Sequence), isQuorate != 0, NumbersOf(nodes, count)));
+    }
+
+    private static ValueList<LinkMember> ListOf(Corosync.Address* addresses, nuint count)
+    {
+        var members = new LinkMember[(int)Math.Min(count, MaxNodes)];
+        for (var index = 0; index < members.Length; index++)
+        {
+            members[index] = new LinkMember(addresses[index].NodeId, addresses[index].ProcessId);
+        }
+
+        return [.. members];
+    }
+
+    private static ValueList<uint> NumbersOf(uint* numbers, uint count) =>
+        [.. new ReadOnlySpan<uint>(numbers, (int)Math.Min(count, MaxNodes))];
+}

@@ -1,0 +1,181 @@
+using System.Buffers.Binary;
+using System.Text;
+using System.Text.Unicode;
+using Ha.InformationBase.Model;
+
+namespace Ha.Actors.Replication;
+
+/// <summary>The fields of a message one after another: numbers in 8 bytes, the highest first; texts and bytes with
+/// their length in 4, lists with their count.</summary>
+internal sealed class WireWriter
+{
+    private byte[] _bytes = new byte[256];
+    private int _length;
+
+    public ReadOnlySpan<byte> Written => _bytes.AsSpan(0, _length);
+
+    public WireWriter Kind(byte kind)
+    {
+        Room(1)[0] = kind;
+        return this;
+    }
+
+    public WireWriter Number(long number)
+    {
+        BinaryPrimitives.WriteInt64BigEndian(Room(8), number);
+        return this;
+    }
+
+    public WireWriter Flag(bool flag) => Kind(flag ? (byte)1 : (byte)0);
+
+    public WireWriter Count(int count)
+    {
+        BinaryPrimitives.WriteInt32BigEndian(Room(4), count);
+        return this;
+    }
+
+    public WireWriter Text(string text)
+    {
+        var length = Encoding.UTF8.GetByteCount(text);
+        Count(length);
+        Encoding.UTF8.GetBytes(text, Room(length));
+        return this;
+    }
+
+    public WireWriter Bytes(ReadOnlyMemory<byte> bytes)
+    {
+        Count(bytes.Length);
+        bytes.Span.CopyTo(Room(bytes.Length));
+        return this;
+    }
+
+    public WireWriter List<T>(ValueList<T> items, Action<WireWriter, T> write)
+    {
+        Count(items.Count);
+        foreach (var item in items)
+        {
+            write(this, item);
+        }
+
+        return this;
+    }
+
+    private Span<byte> Room(int count)
+    {
+        if (_length + count > _bytes.Length)
+        {
+            Array.Resize(ref _bytes, Math.Max(_bytes.Length * 2, _length + count));
+        }
+
+        _length += count;
+        return _bytes.AsSpan(_length - count, count);
+    }
+}
+
+/// <summary>Reads what <see cref="WireWriter"/> wrote. After the first thing that is not as it should be all else is
+/// empty, and <see cref="Error"/> says what it was.</summary>
+internal ref struct WireReader(ReadOnlySpan<byte> bytes)
+{
+    private ReadOnlySpan<byte> _left = bytes;
+
+    /// <summary>Reads one item of a list.</summary>
+    public delegate T Item<T>(ref WireReader reader);
+
+    /// <summary>What is wrong; empty for nothing.</summary>
+    public string Error { get; private set; } = "";
+
+    public byte Kind() => Take(1) is [var kind] ? kind : (byte)0;
+
+    public long Number() => Take(8) is { Length: 8 } number ? BinaryPrimitives.ReadInt64BigEndian(number) : 0;
+
+    public uint Node()
+    {
+        var number = Number();
+        if (number is < 0 or > uint.MaxValue)
+        {
+            Fail("a node's number that cannot be");
+            return 0;
+        }
+
+        return (uint)number;
+    }
+
+    public bool Flag()
+    {
+        var flag = Kind();
+        if (flag > 1)
+        {
+            Fail("neither yes nor no");
+        }
+
+        return flag == 1;
+    }
+
+    public string Text()
+    {
+        var text = Take(Length());
+        if (!Utf8.IsValid(text))
+        {
+            Fail("a text that is not UTF-8");
+            return "";
+        }
+
+        return Encoding.UTF8.GetString(text);
+    }
+
+    public ReadOnlyMemory<byte> Bytes() => Take(Length()).ToArray();
+
+    /// <param name="read">Reads an item, which has at least one byte.</param>
+    public ValueList<T> List<T>(Item<T> read)
+    {
+        var count = Length();
+        var items = new List<T>(Math.Min(count, 1024));
+        for (var index = 0; index < count && Error.Length == 0; index++)
+        {
+            items.Add(read(ref this));
+        }
+
+        return Error.Length == 0 ? items.ToValueList() : [];
+    }
+
+    /// <summary>Nothing may follow.</summary>
+    public void End()
+    {
+        if (!_left.IsEmpty)
+        {
+            Fail("more than there should be");
+        }
+    }
+
+    public void Fail(string error)
+    {
+        Error = Error.Length == 0 ? error : Error;
+        _left = [];
+    }
+
+    // Never more than there is: a length that lies makes nobody set memory aside.
+    private int Length()
+    {
+        var length = Take(4) is { Length: 4 } bytes ? BinaryPrimitives.ReadInt32BigEndian(bytes) : 0;
+        if (length < 0 || length > _left.Length)
+        {
+            Fail("a length beyond the end");
+            return 0;
+        }
+
+        return length;
+    }
+
+    private ReadOnlySpan<byte> Take(int count)
+    {
+        if (count > _left.Length)
+        {
+            Fail("too short");
+            return [];
+        }
+
+        var taken = _left[..count];
+        _left = _left[count..];
+        return taken;
+    }
+}

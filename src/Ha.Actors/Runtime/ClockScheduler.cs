@@ -1,0 +1,146 @@
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Dispatch;
+using Akka.Event;
+
+namespace Ha.Actors.Runtime;
+
+/// <summary>Real time, by the runtime's own timers. Akka's turns a wheel all the time, which costs a few percent of a
+/// core, and is late by ten milliseconds and more.</summary>
+public sealed class ClockScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log), IDisposable
+{
+    private readonly long _start = TimeProvider.System.GetTimestamp();
+    private volatile bool _isOver;
+
+    /// <inheritdoc/>
+    public override TimeSpan MonotonicClock => TimeProvider.System.GetElapsedTime(_start);
+
+    /// <inheritdoc/>
+    public override TimeSpan HighResMonotonicClock => MonotonicClock;
+
+    /// <inheritdoc/>
+    protected override DateTimeOffset TimeNow => TimeProvider.System.GetUtcNow();
+
+    /// <summary>Nothing happens any more.</summary>
+    public void Dispose() => _isOver = true;
+
+    /// <inheritdoc/>
+    protected override void InternalScheduleTellOnce(
+        TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable)
+    {
+        // A timer would wait for the next tick of the coarse clock.
+        if (delay <= TimeSpan.Zero && !_isOver && cancelable is not { IsCancellationRequested: true })
+        {
+            receiver.Tell(message, sender);
+            return;
+        }
+
+        Start(delay, null, () => receiver.Tell(message, sender), cancelable);
+    }
+
+    /// <inheritdoc/>
+    protected override void InternalScheduleTellRepeatedly(
+        TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender,
+        ICancelable? cancelable) =>
+        Start(initialDelay, interval, () => receiver.Tell(message, sender), cancelable);
+
+    /// <inheritdoc/>
+    protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable? cancelable) =>
+        Start(delay, null, action, cancelable);
+
+    /// <inheritdoc/>
+    protected override void InternalScheduleOnce(TimeSpan delay, IRunnable action, ICancelable? cancelable) =>
+        Start(delay, null, action.Run, cancelable);
+
+    /// <inheritdoc/>
+    protected override void InternalScheduleRepeatedly(
+        TimeSpan initialDelay, TimeSpan interval, Action action, ICancelable? cancelable) =>
+        Start(initialDelay, interval, action, cancelable);
+
+    /// <inheritdoc/>
+    protected override void InternalScheduleRepeatedly(
+        TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable? cancelable) =>
+        Start(initialDelay, interval, action.Run, cancelable);
+
+    private void Start(TimeSpan delay, TimeSpan? interval, Action callback, ICancelable? cancelable) =>
+        new ClockTimer(this, delay, interval, callback).Start(cancelable);
+
+    // A running timer holds its state, and the state holds the timer: one that nobody else keeps would be collected,
+    // and never fire.
+    private sealed class ClockTimer
+    {
+        private static readonly TimeSpan s_leastWait = TimeSpan.FromMilliseconds(1);
+
+        // What waits for long may be so late: a timer that fires early fires twice, and wakes three threads each time.
+        private static readonly TimeSpan s_longWait = TimeSpan.FromSeconds(1);
+        private static readonly TimeSpan s_allowance = TimeSpan.FromMilliseconds(5);
+
+        private readonly ClockScheduler _scheduler;
+        private readonly TimeSpan? _interval;
+        private readonly Action _callback;
+        private readonly Timer _timer;
+        private TimeSpan _dueAt;
+        private CancellationTokenRegistration _cancelled;
+
+        public ClockTimer(ClockScheduler scheduler, TimeSpan delay, TimeSpan? interval, Action callback)
+        {
+            _scheduler = scheduler;
+            _dueAt = scheduler.MonotonicClock + delay;
+            _interval = interval;
+            _callback = callback;
+            _timer = new Timer(
+                static state => ((ClockTimer)state!).Fire(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        }
+
+        public void Start(ICancelable? cancelable)
+        {
+            if (cancelable is not null)
+            {
+                _cancelled = cancelable.Token.Register(_timer.Dispose);
+            }
+
+            Wait();
+        }
+
+        // The runtime's timers go by a coarse clock, and can be some milliseconds early: the rest is waited for.
+        private void Fire()
+        {
+            if (_scheduler._isOver)
+            {
+                return;
+            }
+
+            if (_scheduler.MonotonicClock < _dueAt)
+            {
+                Wait();
+                return;
+            }
+
+            if (_interval is { } interval)
+            {
+                _callback();
+                _dueAt += interval;
+                Wait();
+                return;
+            }
+
+            _cancelled.Unregister();
+            _timer.Dispose();
+            _callback();
+        }
+
+        private void Wait()
+        {
+            var left = _dueAt - _scheduler.MonotonicClock;
+            left += left < s_longWait ? TimeSpan.Zero : s_allowance;
+            try
+            {
+                _timer.Change(left < s_leastWait ? s_leastWait : left, Timeout.InfiniteTimeSpan);
+            }
+            catch (ObjectDisposedException)
+            {
+                // It was cancelled meanwhile.
+            }
+        }
+    }
+}

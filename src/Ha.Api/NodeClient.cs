@@ -1,0 +1,181 @@
+using System.Net;
+using System.Net.Http.Headers;
+using System.Net.Sockets;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Ha.Api.Replies;
+using Ha.InformationBase.Model;
+
+namespace Ha.Api;
+
+/// <summary>What came back from the node on this host.</summary>
+/// <param name="Value">The reply; null when there is an error.</param>
+/// <param name="Error">What went wrong; null when there is a reply.</param>
+internal sealed record Answer<T>(T? Value, ErrorReply? Error)
+    where T : class;
+
+/// <summary>Talks to the node on this host over its Unix socket. Only root and members of the group haclient may.
+/// </summary>
+internal sealed class NodeClient : IDisposable
+{
+    private const string MayBeDone = "the change may or may not take effect; look again with ha status";
+
+    private readonly HttpClient _http;
+    private readonly string _socket;
+    private readonly TimeSpan _timeout;
+
+    public NodeClient(string socket, TimeSpan timeout)
+    {
+        _socket = socket;
+        _timeout = timeout;
+        _http = new HttpClient(new SocketsHttpHandler { ConnectCallback = ConnectAsync, UseProxy = false })
+        {
+            BaseAddress = new Uri("http://ha/"),
+            Timeout = timeout,
+        };
+    }
+
+    /// <summary>All that the node knows of the cluster.</summary>
+    /// <returns>The reply and what is in it; both null when there is an error.</returns>
+    public async Task<(CibReply? State, Cib? Cib, ErrorReply? Error)> ReadCib(CancellationToken cancel)
+    {
+        var answer = await Get("v1/cib", ReplyJson.Default.CibReply, cancel).ConfigureAwait(false);
+        return answer.Value is not { } state ? (null, null, answer.Error)
+            : CibCodec.TryDecode(state.Cib, out Cib? cib, out var bad) ? (state, cib, null)
+            : (null, null, new ErrorReply { Code = ExitCode.Failed, Text = $"the node's state cannot be read: {bad}" });
+    }
+
+    /// <summary>Asks for something.</summary>
+    public Task<Answer<T>> Get<T>(string path, JsonTypeInfo<T> type, CancellationToken cancel)
+        where T : class =>
+        Send(new HttpRequestMessage(HttpMethod.Get, path), type, cancel);
+
+    /// <summary>Sends bytes: an encoded change.</summary>
+    public Task<Answer<T>> Post<T>(string path, ReadOnlyMemory<byte> body, JsonTypeInfo<T> type,
+        CancellationToken cancel)
+        where T : class
+    {
+        var content = new ReadOnlyMemoryContent(body);
+        content.Headers.ContentType = new MediaTypeHeaderValue("application/octet-stream");
+        return Send(new HttpRequestMessage(HttpMethod.Post, path) { Content = content }, type, cancel);
+    }
+
+    /// <summary>Sends somebody else's request.</summary>
+    /// <returns>The answer as it comes, or why there is none.</returns>
+    public async Task<(HttpResponseMessage? Answer, ErrorReply? Error)> Pass(
+        HttpRequestMessage request, CancellationToken cancel)
+    {
+        try
+        {
+            return (await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel)
+                .ConfigureAwait(false), null);
+        }
+        catch (HttpRequestException e)
+        {
+            return (null, Unreachable(request, e));
+        }
+    }
+
+    public void Dispose() => _http.Dispose();
+
+    private async Task<Answer<T>> Send<T>(HttpRequestMessage request, JsonTypeInfo<T> type, CancellationToken cancel)
+        where T : class
+    {
+        try
+        {
+            using var response = await _http.SendAsync(request, cancel).ConfigureAwait(false);
+            var body = await response.Content.ReadAsByteArrayAsync(cancel).ConfigureAwait(false);
+            return response.StatusCode == HttpStatusCode.OK
+                ? new Answer<T>(JsonSerializer.Deserialize(body, type), null)
+                : new Answer<T>(null, ErrorOf(request, response.StatusCode, body));
+        }
+        catch (HttpRequestException e)
+        {
+            return new Answer<T>(null, Unreachable(request, e));
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            return new Answer<T>(null, new ErrorReply
+            {
+                Code = ExitCode.TimedOut,
+                Text = $"the node did not answer within {_timeout.TotalSeconds:0.#} s; a longer wait: --timeout 60s",
+            });
+        }
+        catch (JsonException e)
+        {
+            return new Answer<T>(null, new ErrorReply { Code = ExitCode.Failed, Text = $"the node's answer makes no sense: {e.Message}" });
+        }
+    }
+
+    // A change that was sent has an unknown end when the node goes away before it answers; what was never sent has not.
+    private ErrorReply Unreachable(HttpRequestMessage request, HttpRequestException e) =>
+        e.InnerException is StrangerException stranger
+            ? new ErrorReply { Code = ExitCode.NotPermitted, Text = stranger.Message } :
+        e.InnerException is SocketException { SocketErrorCode: SocketError.AccessDenied }
+            ? new ErrorReply
+            {
+                Code = ExitCode.NotPermitted,
+                Text = $"no permission for {_socket}: be root or a member of the group haclient",
+            }
+            : request.Method == HttpMethod.Post && e.HttpRequestError != HttpRequestError.ConnectionError
+            ? new ErrorReply
+            {
+                Code = ExitCode.TimedOut,
+                Text = $"the node went away before it answered: {MayBeDone}",
+            }
+            : e.HttpRequestError is HttpRequestError.ResponseEnded or HttpRequestError.InvalidResponse
+            ? new ErrorReply
+            {
+                Code = ExitCode.ConnectionLost,
+                Text = $"the node at {_socket} ended the connection; look again: ha status",
+            }
+            : new ErrorReply
+            {
+                Code = ExitCode.Unreachable,
+                Text = $"no node answers at {_socket}; is it running? systemctl status ha, or: ha run",
+            };
+
+    private static ErrorReply ErrorOf(HttpRequestMessage request, HttpStatusCode status, byte[] body)
+    {
+        if (request.Method == HttpMethod.Post && status == HttpStatusCode.InternalServerError)
+        {
+            return new ErrorReply { Code = ExitCode.TimedOut, Text = $"the node failed: {MayBeDone}" };
+        }
+
+        try
+        {
+            return JsonSerializer.Deserialize(body, ReplyJson.Default.ErrorReply) ?? Plain(status);
+        }
+        catch (JsonException)
+        {
+            return Plain(status);
+        }
+    }
+
+    private static ErrorReply Plain(HttpStatusCode status) =>
+        new() { Code = ExitCode.Failed, Text = $"the node answered {(int)status}" };
+
+    private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
+    {
+        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(_socket), cancel).ConfigureAwait(false);
+            if (PeerCredentials.Of(socket) is { UserId: not 0 } peer && peer.UserId != PeerCredentials.OwnUserId)
+            {
+                // Whoever made that socket would learn what is sent, and could answer anything.
+                throw new StrangerException($"{_socket} is answered by user {peer.UserId}, not by root: nothing was sent");
+            }
+
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>At the node's socket is somebody who is neither root nor we.</summary>
+    private sealed class StrangerException(string message) : IOException(message);
+}

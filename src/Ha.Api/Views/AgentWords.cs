@@ -1,0 +1,70 @@
+using Ha.Api.Replies;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents.BuiltIn;
+
+namespace Ha.Api.Views;
+
+/// <summary>What an agent says of a resource that runs and is not quite well: why a standby does not follow, why
+/// commits wait.</summary>
+/// <param name="ResourceId">The resource, without the number of an instance.</param>
+/// <param name="Node">Where.</param>
+/// <param name="Text">In the agent's words: what it is, and what to do.</param>
+internal sealed record AgentWords(string ResourceId, string Node, string Text)
+{
+    private const int Degraded = 190;
+    private const int DegradedPromoted = 191;
+
+    /// <summary>All of them, by resource and node.</summary>
+    public static IReadOnlyList<AgentWords> Of(Cib cib)
+    {
+        var types = BuiltInTypesInUse(cib);
+        return
+        [
+            .. cib.Status.Nodes.Where(state => state.IsMember == true).SelectMany(state => Of(state, types))
+                .DistinctBy(words => (words.ResourceId, words.Node, words.Text))
+                .OrderBy(words => words.ResourceId, StringComparer.Ordinal)
+                .ThenBy(words => words.Node, StringComparer.Ordinal),
+        ];
+    }
+
+    /// <summary>Those of one resource, as further causes of an answer.</summary>
+    public static WhyReply With(WhyReply reply, Cib cib, string id, string? on)
+    {
+        var words = Of(cib).Where(one => one.ResourceId == id.Split(':')[0] && (on is null || one.Node == on)).ToList();
+        return words.Count == 0 ? reply : reply with
+        {
+            Answer = $"{reply.Answer} Its agent says: {string.Join("; ", words.Select(one => $"on {one.Node}: {one.Text}"))}.",
+            Causes = [.. reply.Causes, .. words.Select(one => new CauseReply("degraded", one.Node, one.Text, ""))],
+        };
+    }
+
+    // The operation history adds the agents of resources that were removed from the configuration but may still run.
+    private static List<string> BuiltInTypesInUse(Cib cib) =>
+    [
+        .. cib.Configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>().Select(one => one.Agent)
+            .Concat(cib.Configuration.Templates.Select(template => template.Agent))
+            .Concat(cib.Status.Nodes.SelectMany(state => state.History).Select(history => history.Agent))
+            .Where(agent => agent is { Class: "ha" }).Select(agent => agent!.Type).Distinct(),
+    ];
+
+    private static IEnumerable<AgentWords> Of(NodeState state, List<string> types)
+    {
+        foreach (var history in state.History)
+        {
+            var last = history.Entries.Where(entry => entry.Status == OperationStatus.Done)
+                .OrderBy(entry => entry.CallId).LastOrDefault();
+            if (last is { ExitCode: Degraded or DegradedPromoted, ExitReason.Length: > 0 })
+            {
+                yield return new AgentWords(history.ResourceId.Split(':')[0], state.Name, last.ExitReason);
+            }
+        }
+
+        foreach (var pair in state.Attributes.SelectMany(set => set.Values))
+        {
+            if (pair.Value is { Length: > 0 } text && AgentAttributes.ResourceOfNote(pair.Name, types) is { } resource)
+            {
+                yield return new AgentWords(resource, state.Name, text);
+            }
+        }
+    }
+}

@@ -1,0 +1,122 @@
+using System.Globalization;
+using Ha.Api.Replies;
+using Ha.InformationBase.Model;
+using Ha.Resources.Fencing;
+using Ha.Resources.Watchdog;
+
+namespace Ha.Api.Views;
+
+/// <summary>What a configuration and a history say of fencing: pure.</summary>
+internal static class FenceView
+{
+    private const string Reboot = "reboot";
+
+    /// <summary>How each node is made harmless.</summary>
+    /// <param name="configuration">Where devices and levels are.</param>
+    /// <param name="only">One node; null for all.</param>
+    public static FenceTargetsReply Targets(Configuration configuration, string? only)
+    {
+        var targets = configuration.Nodes.Select(node => node.Name).Where(name => only is null || name == only)
+            .Select(name => Target(configuration, name)).ToList();
+        return new FenceTargetsReply
+        {
+            Targets = targets,
+            FencingEnabled = configuration.IsFencingEnabled,
+            Covered = configuration.IsFencingEnabled && targets.All(target => target.Attempts.Count > 0),
+        };
+    }
+
+    /// <summary>The levels, and whom they are for.</summary>
+    public static FenceLevelsReply Levels(Configuration configuration, string? only)
+    {
+        var devices = FencingDevices.All(configuration).Select(device => device.Id).ToHashSet(StringComparer.Ordinal);
+        var names = configuration.Nodes.Select(node => node.Name).Where(name => only is null || name == only).ToList();
+        var uses = names.ToDictionary(
+            name => name, name => FencingDevices.LevelsOf(configuration, name), StringComparer.Ordinal);
+        return new FenceLevelsReply
+        {
+            Levels =
+            [
+                .. configuration.FencingLevels
+                    .Select(level => new FenceLevelReply(
+                        FencingTarget.Of(level),
+                        level.Index, [.. level.Devices], [.. level.Devices.Where(id => !devices.Contains(id))],
+                        [.. names.Where(name => uses[name].Contains(level))]))
+                    .Where(level => only is null || level.Nodes.Count > 0)
+                    .OrderBy(level => level.Target, StringComparer.Ordinal).ThenBy(level => level.Index),
+            ],
+            WithoutLevels = [.. names.Where(name => uses[name].IsEmpty)],
+        };
+    }
+
+    /// <summary>What was fenced.</summary>
+    public static FenceHistoryReply History(Cib cib, string? only) => new()
+    {
+        Records =
+        [
+            .. cib.Status.Fencing.Where(record => only is null || record.Target == only)
+                .OrderBy(record => record.RequestedAt)
+                .Select(record => new FenceRecordReply
+                {
+                    Node = record.Target,
+                    Action = record.Action,
+                    State = record.State.ToString().ToLowerInvariant(),
+                    At = DateTimeOffset.FromUnixTimeSeconds(record.RequestedAt).UtcDateTime
+                        .ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture),
+                    Seconds = record.CompletedAt > 0 ? record.CompletedAt - record.RequestedAt : null,
+                    Origin = record.Origin,
+                    By = record.Executor,
+                    Device = record.Device,
+                    Reason = record.Reason,
+                    Error = record.Error,
+                }),
+        ],
+    };
+
+    private static FenceTargetReply Target(Configuration configuration, string node)
+    {
+        var levels = FencingDevices.LevelsOf(configuration, node).OrderBy(level => level.Index)
+            .ThenBy(level => level.Id, StringComparer.Ordinal).ToList();
+        var attempts = FencingDevices.Attempts(configuration, node).Select(devices => Attempt(
+            configuration, node, devices,
+            levels.FirstOrDefault(level => level.Devices.SequenceEqual(devices.Select(device => device.Id)))?.Index))
+            .ToList();
+        return new FenceTargetReply
+        {
+            Node = node,
+            Attempts = attempts,
+            LongestSeconds = attempts.Sum(attempt => attempt.LongestSeconds),
+        };
+    }
+
+    // Of -1, what it is with a watchdog of the usual time.
+    private static TimeSpan LongestOf(Configuration configuration) =>
+        WatchdogPromise.Asked(configuration) is { Ticks: > 0 } asked ? asked : WatchdogChecks.DefaultTimeout * 2;
+
+    private static FenceAttemptReply Attempt(
+        Configuration configuration, string node, ValueList<Primitive> devices, int? level)
+    {
+        // Several devices are switched off one after the other before the first is switched on again.
+        var action = devices.Count > 1 ? "off" : Reboot;
+        var uses = devices.Select(device =>
+        {
+            var parameters = FencingDevices.ParametersOf(device);
+            if (FencingDevices.IsWatchdog(device))
+            {
+                return new FenceDeviceReply(
+                    device.Id, device.Agent?.Type ?? "", node, LongestOf(configuration).TotalSeconds, 1, 0);
+            }
+
+            return new FenceDeviceReply(
+                device.Id, device.Agent?.Type ?? "", FencingDevices.PlugOf(node, parameters),
+                FencingDevices.TimeoutOf(action, parameters, configuration).TotalSeconds,
+                FencingDevices.RetriesOf(action, parameters), FencingDevices.DelayOf(parameters, node, 1).TotalSeconds);
+        }).ToList();
+        return new FenceAttemptReply
+        {
+            Level = level,
+            Devices = uses,
+            LongestSeconds = uses.Sum(use => use.DelaySeconds + use.TimeoutSeconds),
+        };
+    }
+}

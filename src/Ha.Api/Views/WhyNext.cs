@@ -1,0 +1,91 @@
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
+using Ha.Policy;
+
+namespace Ha.Api.Views;
+
+/// <summary>What helps: the commands that end a cause, or that lead to it where it lies elsewhere.</summary>
+internal static class WhyNext
+{
+    private const string Mended = "     after the cause is mended";
+
+    /// <summary>For one primitive.</summary>
+    public static IEnumerable<string> Of(ReplicaView view, ResourcePlan resource)
+    {
+        if (view.Epoch is EpochState.Inactive { IsQuorate: false })
+        {
+            return OfLost(view);
+        }
+
+        return resource.Code switch
+        {
+            Cause.None => resource.ActiveOn.IsEmpty ? [] : [$"ha move {resource.Id} --to NODE     moves it once"],
+            Cause.TargetStopped => [$"ha start {resource.Id}"],
+            Cause.StopAll => Change(resource),
+            Cause.StartFailed or Cause.ThresholdReached or Cause.OperationTimeout or Cause.BinaryMissing
+                or Cause.AgentMissing or Cause.HostUnfit or Cause.BadConfiguration or Cause.NotPermitted
+                or Cause.ActionMissing or Cause.StopFailedBlocked or Cause.OnFailBlock or Cause.OnFailStop
+                or Cause.OnFailBan or Cause.OnFailStandby => [$"ha cleanup {resource.Id}{Mended}"],
+            Cause.MaintenanceCluster => ["ha resume"],
+            Cause.MaintenanceResource => [$"ha resume {resource.Id}"],
+            Cause.MaintenanceNode => resource.ActiveOn.Select(node => $"ha node maintenance {node} --off"),
+            Cause.NodeDrained => Drained(view, resource),
+            Cause.WaitsForFencing or Cause.NodeUnclean => Unclean(view),
+            Cause.AntiColocation => [.. Other(view, resource), .. Drained(view, resource)],
+            Cause.ColocationWith or Cause.PartnerCannotStart or Cause.GroupPredecessor => Other(view, resource),
+            Cause.Location or Cause.OptIn or Cause.UtilizationLacking or Cause.Unmanaged or Cause.DiscoveryExclusive =>
+                Change(resource),
+            Cause.NoFencingDevice => ["ha apply     after a device for each node is in the cluster file"],
+            _ => [],
+        };
+    }
+
+    // Whoever is lost may come back by itself; a person can vouch for those that are off.
+    private static IEnumerable<string> OfLost(ReplicaView view) => view.Cib.Configuration.Nodes
+        .Where(node => node.Name != view.Self && !view.LinkMembers.Contains(node.Name))
+        .Select(node => $"ha node confirm-off {node.Name}     only if it is switched off and stays so");
+
+    /// <summary>Nodes from which nothing but a drain keeps it away.</summary>
+    public static IEnumerable<string> OnlyDrained(ReplicaView view, ResourcePlan resource) =>
+        view.Cib.Configuration.Nodes.Select(node => node.Name)
+            .Where(node => resource.Reasons.Any(reason => reason.Node == node && reason.Code == Cause.NodeDrained)
+                && (resource.Code == Cause.NodeDrained || resource.Reasons.All(reason =>
+                    reason.Node != node || !reason.Score.IsBan || reason.Code == Cause.NodeDrained)));
+
+    private static IEnumerable<string> Drained(ReplicaView view, ResourcePlan resource) =>
+        OnlyDrained(view, resource).Select(node => $"ha node undrain {node}");
+
+    private static IEnumerable<string> Other(ReplicaView view, ResourcePlan resource) =>
+        Partner(view, resource) is { } partner ? [$"ha why {partner}"] : Change(resource);
+
+    private static IEnumerable<string> Unclean(ReplicaView view) => view.Cib.Status.Fencing
+        .GroupBy(record => record.Target, StringComparer.Ordinal)
+        .Where(records => records.Last().State == FencingState.Failed)
+        .Select(records => $"ha node confirm-off {records.Key}     only after it was switched off by hand");
+
+    private static IEnumerable<string> Change(ResourcePlan resource) =>
+        SourceText.Of(resource.Origin) is { Length: > 0 } place ? [$"ha apply     after a change of {place}"] : [];
+
+    // The other resource of a constraint, or the member of the group that comes before.
+    private static string? Partner(ReplicaView view, ResourcePlan resource)
+    {
+        var configuration = view.Cib.Configuration;
+        if (resource.Code == Cause.GroupPredecessor)
+        {
+            return configuration.Resources.SelectMany(ResourceTree.Of).OfType<Group>()
+                .Where(group => group.Members.Any(member => member.Id == resource.Id))
+                .Select(group => group.Members.TakeWhile(member => member.Id != resource.Id).LastOrDefault()?.Id)
+                .FirstOrDefault();
+        }
+
+        // Origins are equal always: what was written elsewhere is no other configuration.
+        var place = SourceText.Of(resource.Origin);
+        return configuration.Constraints.FirstOrDefault(constraint =>
+            place.Length > 0 && SourceText.Of(constraint.Origin) == place) switch
+        {
+            ColocationConstraint colocation => colocation.WithResource,
+            OrderConstraint order => order.First,
+            _ => null,
+        };
+    }
+}

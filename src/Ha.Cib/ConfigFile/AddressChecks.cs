@@ -1,0 +1,68 @@
+using System.Net;
+using Ha.Hocon;
+using Ha.InformationBase.Model;
+
+namespace Ha.InformationBase.ConfigFile;
+
+/// <summary>A virtual IP that is a node's own address would be taken from that node, and the node lost with it.
+/// </summary>
+public static class AddressChecks
+{
+    // Which parameter has the address, by agent.
+    private static readonly Dictionary<string, string> s_parameters = new(StringComparer.Ordinal)
+    {
+        ["ocf:heartbeat:IPaddr"] = "ip",
+        ["ocf:heartbeat:IPaddr2"] = "ip",
+        ["ocf:heartbeat:IPv6addr"] = "ipv6addr",
+    };
+
+    /// <summary>Checks the resources of OCF agents against all nodes.</summary>
+    internal static void Check(Configuration configuration, DiagnosticList diagnostics) =>
+        Check(configuration, s_parameters, diagnostics);
+
+    /// <summary>Checks the resources of another agent.</summary>
+    /// <param name="agent">The agent.</param>
+    /// <param name="parameter">Its parameter that has addresses, with commas between.</param>
+    public static ConfigurationCheck Of(AgentName agent, string parameter)
+    {
+        var parameters = new Dictionary<string, string>(StringComparer.Ordinal) { [agent.ToString()] = parameter };
+        return (configuration, diagnostics) => Check(configuration, parameters, diagnostics);
+    }
+
+    private static void Check(
+        Configuration configuration, Dictionary<string, string> parameters, DiagnosticList diagnostics)
+    {
+        var owners = new Dictionary<IPAddress, string>();
+        foreach (var node in configuration.Nodes)
+        {
+            foreach (var text in node.Addresses)
+            {
+                if (IPAddress.TryParse(text, out var address))
+                {
+                    owners.TryAdd(address, node.Name);
+                }
+            }
+        }
+
+        foreach (var primitive in configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles))
+        {
+            var name = parameters.GetValueOrDefault(primitive.Agent?.ToString() ?? "");
+            foreach (var pair in primitive.Parameters.SelectMany(set => set.Values).Where(pair => pair.Name == name))
+            {
+                foreach (var address in AddressesIn(pair.Value ?? "").Where(owners.ContainsKey))
+                {
+                    diagnostics.Error(
+                        "HA2154", new Position(pair.Origin.File ?? "", pair.Origin.Line, pair.Origin.Column),
+                        $"'{primitive.Id}': {address} is the address of node {owners[address]} itself, which would lose it",
+                        "write an address that no host has");
+                }
+            }
+        }
+    }
+
+    // "192.0.2.1", "192.0.2.1/24", or several of "192.0.2.1/24 dev eth1" with commas between.
+    private static IEnumerable<IPAddress> AddressesIn(string text) => text.Split(',')
+        .Select(part => part.Trim().Split('/', ' ')[0])
+        .Select(part => IPAddress.TryParse(part, out var address) ? address : null)
+        .OfType<IPAddress>();
+}

@@ -1,0 +1,116 @@
+using Ha.Hocon;
+using Ha.InformationBase.Model;
+
+namespace Ha.InformationBase.ConfigFile;
+
+/// <summary>Reads alerts.ID of a cluster file.</summary>
+internal static class AlertReader
+{
+    private static readonly string[] s_events = ["nodes", "fencing", "resources", "attributes"];
+
+    // What each built-in way can be told, and what its recipients are; null for none.
+    private static readonly (string Path, string[] Parameters, string? Recipients)[] s_builtIn =
+    [
+        (Alert.Mail, ["server", "tls", "from", "user", "password"], "addresses, such as ops@example.com"),
+        (Alert.Webhook, ["header", "secret"], "addresses, such as https://chat.example.com/hook"),
+        (Alert.Journal, [], null),
+    ];
+
+    /// <summary>One alert.</summary>
+    public static Alert Read(string id, FileScope body)
+    {
+        var parameters = body.Object("params");
+        var alert = new Alert
+        {
+            Id = id,
+            Path = body.Required("path", $"write the program to call, or one of: {string.Join(", ", s_builtIn.Select(one => one.Path))}"),
+            Recipients = body.Texts("recipients"),
+            Events = body.Texts("events"),
+            Timeout = body.Duration("timeout") ?? TimeSpan.FromSeconds(30),
+            Attributes = body.Texts("attributes"),
+            TimestampFormat = body.Text("timestamp-format") ?? Alert.UsualTimestamp,
+            RetryFor = body.Duration("retry-for") ?? TimeSpan.FromHours(1),
+            Parameters = (parameters?.Fields.Select(field => field.Name) ?? [])
+                .Select(name => (Name: name, Value: parameters!.Text(name))).Where(pair => pair.Value is not null)
+                .ToValueMap(pair => pair.Name, pair => pair.Value!),
+            Origin = body.At,
+        };
+        foreach (var unknown in alert.Events.Where(one => !s_events.Contains(one, StringComparer.Ordinal)))
+        {
+            Wrong(body, "events", $"has '{unknown}'; write some of: {string.Join(", ", s_events)}", Suggestion.For(unknown, s_events));
+        }
+
+        if (TimePattern.Wrong(alert.TimestampFormat) is { } wrong)
+        {
+            Wrong(body, "timestamp-format", $"has '{wrong}'", $"write some of: {TimePattern.Known}");
+        }
+
+        if (!alert.Attributes.IsEmpty && !alert.Events.Contains("attributes"))
+        {
+            Wrong(body, "attributes", "says of which attributes to tell, and events does not have them", "events = [attributes]");
+        }
+
+        CheckSecrets(parameters, alert);
+        if (alert.Path.StartsWith(Alert.BuiltInPrefix, StringComparison.Ordinal))
+        {
+            CheckBuiltIn(body, parameters, alert);
+        }
+
+        body.RejectOthers(SchemaCatalog.Alert);
+        return alert;
+    }
+
+    private static void Wrong(FileScope body, string name, string what, string fix) =>
+        body.Diagnostics.Error("HA2011", body.PlaceOf(name), $"{body.Join(name)} {what}", fix);
+
+    private static void CheckSecrets(FileScope? parameters, Alert alert)
+    {
+        foreach (var (name, value) in alert.Parameters)
+        {
+            if (SecretChecks.IsSecret(name) && value.Length > 0 && !SecretChecks.IsReference(value))
+            {
+                parameters!.Diagnostics.PrivateError(
+                    "HA2104", parameters.PlaceOf(name), $"{parameters.Join(name)} stands in plain text",
+                    $"keep it out of the file: {name} = \"secret://NAME\", then on each node: ha secret set NAME");
+            }
+        }
+    }
+
+    private static void CheckBuiltIn(FileScope body, FileScope? parameters, Alert alert)
+    {
+        var known = s_builtIn.FirstOrDefault(one => one.Path == alert.Path);
+        if (known.Path is null)
+        {
+            string[] paths = [.. s_builtIn.Select(one => one.Path)];
+            Wrong(body, "path", $"is '{alert.Path}'; built in are: {string.Join(", ", paths)}", Suggestion.For(alert.Path, paths));
+            return;
+        }
+
+        parameters?.RejectOthers(known.Parameters);
+        if (known.Recipients is { } recipients && alert.Recipients.IsEmpty)
+        {
+            body.Diagnostics.Error("HA2003", body.Place, $"{body.Path} has no recipients", $"write {recipients}");
+        }
+        else if (known.Recipients is null && !alert.Recipients.IsEmpty)
+        {
+            Wrong(body, "recipients", $"is for others than {alert.Path}", "leave it out");
+        }
+
+        foreach (var recipient in alert.Recipients.Where(one => !SecretChecks.IsReference(one)))
+        {
+            var isRight = alert.Path == Alert.Mail
+                ? recipient.IndexOf('@') is > 0 and var at && at < recipient.Length - 1
+                    && !recipient.Any(letter => letter == ' ' || PlainText.IsHidden(letter))
+                : Uri.TryCreate(recipient, UriKind.Absolute, out var address) && address.Scheme is "http" or "https";
+            if (!isRight)
+            {
+                Wrong(body, "recipients", $"has '{recipient}'", $"write {known.Recipients}");
+            }
+        }
+
+        if (alert.Parameters.GetValueOrDefault("tls") is { } tls and not ("auto" or "always" or "never"))
+        {
+            Wrong(parameters!, "tls", $"is '{tls}'", "write auto (where the server offers it), always, or never");
+        }
+    }
+}

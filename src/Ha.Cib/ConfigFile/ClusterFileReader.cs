@@ -1,0 +1,216 @@
+using Ha.Hocon;
+using Ha.InformationBase.ConfigFile.Tables;
+using Ha.InformationBase.Model;
+
+namespace Ha.InformationBase.ConfigFile;
+
+/// <summary>What a cluster file says.</summary>
+/// <param name="Configuration">The configuration; null when there are errors.</param>
+/// <param name="Diagnostics">Errors and warnings, in the order of the text.</param>
+public sealed record ClusterFile(Configuration? Configuration, IReadOnlyList<Diagnostic> Diagnostics)
+{
+    /// <summary>True when it cannot be used.</summary>
+    public bool HasErrors => Configuration is null;
+}
+
+/// <summary>HOCON to configuration. Every mistake is reported with its place; nothing is half-read.</summary>
+public static class ClusterFileReader
+{
+    /// <summary>Reads a file and its drop-ins.</summary>
+    /// <param name="parts">The cluster file first, then conf.d in the order of names.</param>
+    /// <param name="files">Where included files come from.</param>
+    /// <param name="environment">What may be looked up outside.</param>
+    /// <param name="agents">What agents find wrong with it; null where nobody asks them.</param>
+    public static ClusterFile Read(
+        IReadOnlyList<(string File, byte[] Bytes)> parts, IHoconFiles? files = null,
+            HoconEnvironment? environment = null, AgentFileRules? agents = null)
+    {
+        var document = HoconDocument.ParseAll(
+            [.. parts.Select(part => (part.File, WithLines(part.Bytes)))], files, environment);
+        if (document.Root is not { } read)
+        {
+            return new ClusterFile(null, document.Diagnostics);
+        }
+
+        var context = new ReadContext();
+        if (read is not HoconObject root)
+        {
+            context.Diagnostics.Error("HA2013", read.At, "a cluster file holds an object, not a list");
+            return new ClusterFile(null, [.. document.Diagnostics, .. context.Diagnostics.Items]);
+        }
+
+        if (root.Fields.Count == 0)
+        {
+            context.Diagnostics.Warning(
+                "HA2109", root.At, "nothing is in this file: applied, it takes everything out of the cluster",
+                "examples are in hocon/examples");
+        }
+
+        var configuration = ReadRoot(new FileScope(root, "", context), context, agents?.Sections ?? []);
+        ConfigurationChecks.Check(configuration, context);
+        SupportChecks.Check(configuration, context.Diagnostics);
+        foreach (var check in (ConfigurationCheck[])[FencingChecks.Check, AddressChecks.Check, .. agents?.Checks ?? []])
+        {
+            check(configuration, context.Diagnostics);
+        }
+
+        var order = parts.Select(part => part.File).ToList();
+        return new ClusterFile(
+            context.Diagnostics.HasErrors ? null : configuration,
+            [
+                .. document.Diagnostics.Where(item => !IsSaidBetter(item, context)).Concat(context.Diagnostics.Items)
+                    .OrderBy(item => order.IndexOf(item.At.File))
+                    .ThenBy(item => item.At.File, StringComparer.Ordinal)
+                    .ThenBy(item => item.At.Line)
+                    .ThenBy(item => item.At.Column),
+            ]);
+    }
+
+    // Old Macs end lines with a carriage return alone: a comment on the first line would be the whole file.
+    private static byte[] WithLines(byte[] bytes) => bytes.Contains((byte)'\n') || !bytes.Contains((byte)'\r')
+        ? bytes : [.. bytes.Select(one => one == (byte)'\r' ? (byte)'\n' : one)];
+
+    /// <summary>Reads one text.</summary>
+    public static ClusterFile ReadText(
+        string text, string file = "cluster.conf", AgentFileRules? agents = null) =>
+        Read([(file, System.Text.Encoding.UTF8.GetBytes(text))], agents: agents);
+
+    // A warning of the language where the schema knows that it is an error.
+    private static bool IsSaidBetter(Diagnostic diagnostic, ReadContext context) =>
+        diagnostic.Severity == Severity.Warning
+        && context.Diagnostics.Items.Any(item => item.Severity == Severity.Error && item.At == diagnostic.At);
+
+    private static Configuration ReadRoot(FileScope scope, ReadContext context, IReadOnlyList<AgentSection> sections)
+    {
+        var cluster = scope.Object("cluster");
+        var name = cluster?.Text("name") ?? "";
+        var properties = cluster?.Sets("properties", "cluster-options", PropertyCatalog.Cluster) ?? [];
+        cluster?.RejectOthers(SchemaCatalog.Cluster);
+        if (name.Length > 0)
+        {
+            NameChecks.Check(name, cluster!.PlaceOf("name"), context.Diagnostics);
+        }
+
+        RefuseLater(scope);
+        var templates = scope.Objects("templates").Select(item => ResourceReader.TemplateOf(item.Id, item.Body))
+            .ToValueList();
+        var resources = ResourceReader.Read(scope, context);
+        foreach (var section in sections)
+        {
+            if (scope.Object(section.Key) is { } body)
+            {
+                section.Validate(body);
+            }
+        }
+
+        var configuration = new Configuration
+        {
+            ClusterName = name,
+            Properties = properties,
+            Nodes = scope.Objects("nodes").Select(item => NodeOf(item.Id, item.Body)).ToValueList(),
+            Quorum = MapOf(scope.Object("quorum"), PropertyCatalog.Quorum),
+            Totem = MapOf(scope.Object("totem"), PropertyCatalog.Totem),
+            ResourceDefaults = scope.Sets("rsc-defaults", "rsc-defaults", PropertyCatalog.Meta),
+            OperationDefaults = scope.Sets("op-defaults", "op-defaults", PropertyCatalog.Operation),
+            Resources = resources,
+            Templates = templates,
+            Constraints = ConstraintSection.Known.Read(scope).ToValueList(),
+            FencingLevels = FencingTarget.Numbered(LevelsOf(scope, context)),
+            Tags = TagsOf(scope).ToValueList(),
+            Alerts = scope.Objects("alerts").Select(item => AlertReader.Read(item.Id, item.Body)).ToValueList(),
+        };
+        RejectOthers(scope);
+        return configuration;
+    }
+
+    private static void RefuseLater(FileScope scope)
+    {
+        foreach (var (section, fix) in ((string, string)[])[
+            ("bundles", "remove them"), ("acls", "remove them; cluster.properties.access-admins and its like name who may do what")])
+        {
+            if (scope.Object(section) is { Fields.Count: > 0 } later)
+            {
+                scope.Diagnostics.Error(
+                    "HA2014", later.Place, $"{section} are not supported by this version yet", fix);
+            }
+        }
+    }
+
+    private static void RejectOthers(FileScope scope)
+    {
+        string[] names = [.. SchemaCatalog.Root.Keys.Select(key => key.Name)];
+        foreach (var item in scope.Fields.Where(item =>
+            !names.Contains(item.Name, StringComparer.Ordinal) && !item.Name.StartsWith('_')))
+        {
+            scope.Diagnostics.Error(
+                "HA2009", item.At, $"unknown key {item.Name}",
+                Suggestion.Nearest(item.Name, names) is { } meant
+                    ? $"did you mean {meant}?"
+                    : "the name of a template begins with _", length: item.Name.Length);
+        }
+    }
+
+    private static Node NodeOf(string name, FileScope body)
+    {
+        var node = new Node
+        {
+            Name = name,
+            Id = body.Required("id", "write the node's number in corosync.conf, such as id = 1"),
+            Addresses = body.Texts("addresses"),
+            Votes = body.Integer("votes") ?? 1,
+            Attributes = body.Sets("attributes", $"nodes-{name}", null),
+            Utilization = body.Sets("utilization", $"nodes-{name}-utilization", null),
+            Origin = body.At,
+        };
+        body.RejectOthers(SchemaCatalog.Node);
+        return node;
+    }
+
+    private static IEnumerable<FencingLevel> LevelsOf(FileScope scope, ReadContext context)
+    {
+        foreach (var item in scope.Object("fencing-levels")?.Fields ?? [])
+        {
+            var target = FencingTarget.Read(item.Name);
+            if (target.Target is not null)
+            {
+                context.References.Add(new NameReference(NameKind.Node, item.Name, item.At, "fencing-levels"));
+            }
+
+            if (item.Value is not HoconArray levels)
+            {
+                context.Diagnostics.Error(
+                    "HA2015", item.At,
+                        $"fencing-levels.{item.Name} must be a list of lists: [[first], [second, third]]");
+                continue;
+            }
+
+            foreach (var (index, level) in levels.Items.Index())
+            {
+                var devices = level is HoconArray several ? several.Items.OfType<HoconScalar>().ToList()
+                    : level is HoconScalar one ? [one]
+                    : [];
+                context.References.AddRange(devices.Select(device =>
+                    new NameReference(NameKind.Device, device.Text, device.At, $"fencing-levels.{item.Name}")));
+                yield return target with
+                {
+                    Index = index + 1,
+                    Devices = devices.Select(device => device.Text).ToValueList(),
+                    Origin = FileScope.OriginOf(item.At),
+                };
+            }
+        }
+    }
+
+    private static IEnumerable<Tag> TagsOf(FileScope scope)
+    {
+        var tags = scope.Object("tags");
+        return tags?.Fields.Select(item =>
+        {
+            NameChecks.Check(item.Name, item.At, tags.Diagnostics);
+            return new Tag(item.Name, tags.Names(item.Name, NameKind.Resource), FileScope.OriginOf(item.At));
+        }) ?? [];
+    }
+
+    private static ValueMap<string> MapOf(FileScope? scope, IReadOnlyList<PropertyDefinition> catalog) =>
+        scope?.Attributes("", catalog)?.ToMap() ?? ValueMap<string>.Empty;
+}

@@ -1,0 +1,104 @@
+using System.Text;
+using Ha.Hocon;
+using Ha.InformationBase.Model;
+
+namespace Ha.InformationBase.ConfigFile;
+
+/// <summary>The text of hocon/reference.conf: every key with its default, its kind and its meaning. It is a cluster
+/// file by itself: what is not a comment sets each option to its default.</summary>
+public static class ReferenceText
+{
+    private const int MeaningColumn = 44;
+
+    /// <summary>The whole text.</summary>
+    /// <param name="agents">The agents that are part of the program.</param>
+    public static string Write(IEnumerable<AgentMetadata> agents, IEnumerable<AgentSection>? sections = null)
+    {
+        var text = new StringBuilder();
+        text.Append("""
+            # Every key that has an effect, with its default. This file is made from the program's own tables; a test
+            # holds the two together. Durations need a unit: ns us ms s m h d, or as Pacemaker spells them; ISO 8601
+            # works, too. Booleans: true false yes no on off. Scores: whole numbers, INFINITY, -INFINITY.
+
+
+            """);
+        text.Append("cluster {\n  properties {\n");
+        Keys(text, [.. PropertyCatalog.Cluster.Where(SupportChecks.IsActedOn)], "    ", isComment: false);
+        text.Append("  }\n}\n\n# What corosync.conf says, written down for 'ha rehearse', which plays the cluster with it. corosync reads its own file\n"
+            + "# alone, and the embedded engine needs none of this.\nquorum {\n");
+        Keys(text, PropertyCatalog.Quorum, "  ", isComment: false);
+        text.Append("}\n\ntotem {\n");
+        Keys(text, PropertyCatalog.Totem, "  ", isComment: false);
+        text.Append(
+            "}\n\n# Meta attributes: in rsc-defaults for all resources, in meta { } for one.\nrsc-defaults {\n");
+        Keys(text, PropertyCatalog.Meta, "  ", isComment: true);
+        text.Append(
+            "}\n\n# Settings of operations: in op-defaults for all, in op { ACTION { } } for one.\nop-defaults {\n");
+        Keys(text, PropertyCatalog.Operation, "  ", isComment: true);
+        text.Append("}\n");
+        foreach (var section in SchemaCatalog.All.Concat((sections ?? []).SelectMany(one => one.Schema)))
+        {
+            text.Append('\n').Append("# ").Append(section.Path.Length == 0 ? "the root" : section.Path);
+            text.Append(": ").Append(section.Meaning).Append('\n');
+            Keys(text, section.Keys, "", isComment: true);
+        }
+
+        foreach (var agent in agents)
+        {
+            text.Append('\n').Append(Agent(agent));
+        }
+
+        return text.ToString();
+    }
+
+    /// <summary>The text about one agent: its parameters.</summary>
+    public static string Agent(AgentMetadata agent)
+    {
+        var text = new StringBuilder();
+        text.Append("# params of agent = \"").Append(agent.Agent).Append("\": ").Append(agent.Meaning).Append('\n');
+        Keys(text, [.. agent.Parameters.Select(DefinitionOf)], "", isComment: true);
+        return text.ToString();
+    }
+
+    private static PropertyDefinition DefinitionOf(AgentParameter parameter) => new(
+        parameter.Name,
+        parameter.Type switch
+        {
+            "boolean" => ValueKind.Boolean,
+            "integer" => ValueKind.Integer,
+            "second" => ValueKind.Duration,
+            "select" => ValueKind.Word,
+            _ => ValueKind.Text,
+        },
+        parameter.Default ?? "", parameter.Meaning + (parameter.IsRequired ? "; must be there" : ""), parameter.Words);
+
+    private static void Keys(StringBuilder text, IReadOnlyList<PropertyDefinition> keys, string indent, bool isComment)
+    {
+        foreach (var key in keys)
+        {
+            var line = new StringBuilder(indent);
+            line.Append(isComment || key.Default.Length == 0 ? "# " : "").Append(HoconWriter.Key(key.Name));
+            line.Append(key.Kind switch
+            {
+                ValueKind.Object => " { ... }",
+                ValueKind.List => " = [ ... ]",
+                _ when key.Default.Length == 0 => " = ...",
+                _ => $" = {HoconWriter.Line(HoconWriter.Text(key.Default))}",
+            });
+            text.Append(line.ToString().PadRight(MeaningColumn)).Append(" # ").Append(KindOf(key)).Append(key.Meaning);
+            text.Append(key.Alias is null ? "" : $"; older name: {key.Alias}").Append('\n');
+        }
+    }
+
+    private static string KindOf(PropertyDefinition key) => key.Kind switch
+    {
+        ValueKind.Boolean => "(boolean) ",
+        ValueKind.Integer => "(whole number) ",
+        ValueKind.Duration => "(duration) ",
+        ValueKind.Size => "(size) ",
+        ValueKind.Score => "(score) ",
+        ValueKind.Percent => "(percentage) ",
+        ValueKind.Word => $"({string.Join(" | ", key.Words)}) ",
+        _ => "",
+    };
+}

@@ -1,0 +1,63 @@
+using Ha.Hocon;
+using Ha.InformationBase.Model;
+
+namespace Ha.InformationBase.ConfigFile;
+
+/// <summary>What a configuration asks for that this version reads, keeps and shows, and does not act on yet. Each is a
+/// warning, so that nobody rests on it. Whoever makes one of them work takes its line out of here.</summary>
+internal static class SupportChecks
+{
+    private static readonly string[] s_options =
+    [
+        "fencing-reaction",
+        "load-threshold", "cluster-delay",
+        "transition-delay", "shutdown-escalation", "fence-remote-without-quorum", "shutdown-lock",
+        "shutdown-lock-limit",
+    ];
+
+    // Nodes behind a connection need an executor that speaks to them.
+    private static readonly string[] s_metaAttributes =
+    [
+        "container-attribute-target", "remote-node", "remote-addr", "remote-port", "remote-connect-timeout",
+        "remote-allow-migrate",
+    ];
+
+    /// <summary>False for a cluster option that is kept and changes nothing.</summary>
+    public static bool IsActedOn(PropertyDefinition option) => !s_options.Contains(option.Name, StringComparer.Ordinal)
+        && !option.Meaning.StartsWith("Read for compatibility", StringComparison.Ordinal);
+
+    public static void Check(Configuration configuration, DiagnosticList diagnostics)
+    {
+        CheckNames(configuration.Properties, s_options, PropertyCatalog.Cluster, "the option ", diagnostics);
+        CheckNames(
+            configuration.ResourceDefaults, s_metaAttributes, PropertyCatalog.Meta, "the default of ", diagnostics);
+        foreach (var resource in configuration.Resources.SelectMany(ResourceTree.Of))
+        {
+            CheckNames(resource.Meta, s_metaAttributes, PropertyCatalog.Meta, $"'{resource.Id}': the meta attribute ",
+                diagnostics);
+        }
+    }
+
+    private static void CheckNames(
+        ValueList<AttributeSet> sets, string[] names, IReadOnlyList<PropertyDefinition> catalog, string what,
+        DiagnosticList diagnostics)
+    {
+        foreach (var pair in sets.SelectMany(set => set.Values)
+            .Where(pair => names.Contains(pair.Name, StringComparer.Ordinal)))
+        {
+            var definition = catalog.First(known => known.Name == pair.Name);
+            var isDefault = pair.Value is null || pair.Value == ValueChecks.Normal(definition, definition.Default);
+            Warn(!isDefault, pair.Origin, $"{what}{pair.Name}", diagnostics);
+        }
+    }
+
+    private static void Warn(bool isBeyond, Origin at, string what, DiagnosticList diagnostics)
+    {
+        if (isBeyond)
+        {
+            diagnostics.Warning(
+                "HA2103", new Position(at.File ?? "", at.Line, at.Column),
+                    $"{what} is kept, and not acted on by this version yet");
+        }
+    }
+}

@@ -1,0 +1,110 @@
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Xml;
+using Ha.InformationBase.Xml.Import;
+
+namespace Ha.InformationBase.ConfigFile.Tables;
+
+/// <summary>The resource or tag that a constraint is about, unless it has sets.</summary>
+/// <param name="fix">What to write, for whoever wrote neither.</param>
+/// <param name="instead">The key that may stand for it; empty for none.</param>
+internal sealed class TargetForm(string fix, string instead = "") : TextForm
+{
+    public string Fix => fix;
+
+    public string Instead => instead;
+
+    public override string? Read(FileScope body, string name, string owner) => body.Name(name, NameKind.Resource);
+}
+
+/// <summary>Resources and tags, in elements of their own.</summary>
+/// <param name="child">Name of such an element.</param>
+internal sealed class MembersForm(string child) : ValueForm<ValueList<string>>
+{
+    public override ValueKind Kind => ValueKind.List;
+
+    public override string Child => child;
+
+    public override bool IsSet(ValueList<string> value) => !value.IsEmpty;
+
+    public override ValueList<string> Read(FileScope body, string name, string owner) =>
+        body.Names(name, NameKind.Resource);
+
+    public override void Write(TreeFields fields, string name, ValueList<string> value, string owner) =>
+        fields.Names(name, value);
+
+    public override ValueList<string> Read(CibScope scope, CibElement element, string name) =>
+        element.All(child).Select(member => scope.Required(member, "id")).ToValueList();
+
+    public override void Write(CibOutput output, string name, ValueList<string> value, string owner)
+    {
+        foreach (var member in value)
+        {
+            output.Open(child).Text("id", member).Close();
+        }
+    }
+}
+
+/// <summary>Sets of resources.</summary>
+internal sealed class SetsForm(ElementTable<ResourceSet> table) : ValueForm<ValueList<ResourceSet>>
+{
+    public override ValueKind Kind => ValueKind.List;
+
+    public override string Child => "resource_set";
+
+    public override bool IsSet(ValueList<ResourceSet> value) => !value.IsEmpty;
+
+    public override ValueList<ResourceSet> Read(FileScope body, string name, string owner)
+    {
+        var sets = new List<ResourceSet>();
+        foreach (var (index, set) in body.ObjectList(name).Index())
+        {
+            sets.Add(table.Read(
+                set, new ResourceSet { Id = set.Text("id") ?? IdOf(owner, index), Origin = set.At }));
+            if (sets[^1].Members.IsEmpty)
+            {
+                set.Diagnostics.Error(
+                    "HA2021", set.Place, $"{set.Path} has no members", "write members = [first, second]");
+            }
+        }
+
+        return sets.ToValueList();
+    }
+
+    public override void Write(TreeFields fields, string name, ValueList<ResourceSet> value, string owner) =>
+        fields.List(name, value.Index(), set => table.Write(
+            new TreeFields().Text("id", set.Item.Id == IdOf(owner, set.Index) ? null : set.Item.Id), set.Item));
+
+    public override ValueList<ResourceSet> Read(CibScope scope, CibElement element, string name)
+    {
+        var sets = new List<ResourceSet>();
+        foreach (var written in element.All(Child))
+        {
+            if (scope.Resolve(written) is { } set)
+            {
+                sets.Add(table.Read(scope, set, () => new ResourceSet { Id = set.Id, Origin = set.Origin }));
+            }
+        }
+
+        return sets.ToValueList();
+    }
+
+    public override void Write(CibOutput output, string name, ValueList<ResourceSet> value, string owner)
+    {
+        foreach (var set in value)
+        {
+            output.Open(Child, set.Id.Length > 0 ? set.Id : $"{owner}-set");
+            table.Write(output, set, owner);
+            output.Close();
+        }
+    }
+
+    /// <summary>What is odd in a set counts as not said, as in Pacemaker.</summary>
+    public override (ValueList<ResourceSet> Value, string Problem) Import(
+        ValueList<ResourceSet> value, string owner, ImportedNames names) =>
+        value.Any(set => set.Members.IsEmpty)
+            ? (default, "a set in it is empty")
+            : (value.Select((set, index) => table.Import(
+                set.Id.Length > 0 ? set : set with { Id = IdOf(owner, index) }, owner, names).Element).ToValueList(), "");
+
+    private static string IdOf(string owner, int index) => $"{owner}-{index + 1}";
+}

@@ -1,0 +1,141 @@
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Xml;
+using Ha.InformationBase.Xml.Import;
+
+namespace Ha.InformationBase.ConfigFile.Tables;
+
+/// <summary>Rules, in elements of their own or in one that stands around them.</summary>
+/// <param name="child">Name of the element that is the rule, or has it.</param>
+/// <param name="single">The key of a cluster file that takes one rule without a list; empty for none.</param>
+internal sealed class RulesForm(string child, string single = "") : ValueForm<ValueList<Rule>>
+{
+    private const string RuleElement = "rule";
+
+    public override ValueKind Kind => ValueKind.List;
+
+    public override string Child => child;
+
+    public override bool IsSet(ValueList<Rule> value) => !value.IsEmpty;
+
+    public override ValueList<Rule> Read(FileScope body, string name, string owner)
+    {
+        var one = single.Length == 0 ? null : RuleReader.Read(body, single);
+        var rules = RuleReader.ReadAll(body, name);
+        return one is null ? rules : [one, .. rules];
+    }
+
+    public override void Write(TreeFields fields, string name, ValueList<Rule> value, string owner) =>
+        fields.List(name, value, RuleTree.Of);
+
+    public override ValueList<Rule> Read(CibScope scope, CibElement element, string name) =>
+        RuleXml.ReadAll(scope, child == RuleElement ? element : element.Child(child));
+
+    public override void Write(CibOutput output, string name, ValueList<Rule> value, string owner)
+    {
+        if (child == RuleElement)
+        {
+            RuleXml.WriteAll(output, value, owner);
+        }
+        else if (!value.IsEmpty)
+        {
+            output.Open(child);
+            RuleXml.WriteAll(output, value, owner);
+            output.Close();
+        }
+    }
+
+    public override (ValueList<Rule> Value, string Problem) Import(
+        ValueList<Rule> value, string owner, ImportedNames names) =>
+        value.All(ImportedRules.IsSayable)
+            ? (value.Select(ImportedRules.Sayable).ToValueList(), "")
+            : (default, "its rule cannot be said");
+}
+
+/// <summary>Whether one expression of a rule is enough.</summary>
+internal sealed class JoinForm : ValueForm<bool>
+{
+    public override ValueKind Kind => ValueKind.Word;
+
+    public override ValueList<string> Words { get; } = ["and", "or"];
+
+    public override bool IsSet(bool value) => value;
+
+    public override bool Read(FileScope body, string name, string owner) => IsOr(body.Word(name, [.. Words]));
+
+    public override void Write(TreeFields fields, string name, bool value, string owner) =>
+        fields.Text(name, value ? "or" : null);
+
+    public override bool Read(CibScope scope, CibElement element, string name)
+    {
+        var text = element[name];
+        if (text is not null && ImportedValues.WordOf(text, Words) is null)
+        {
+            scope.Warning("HA4023", element, $"its {name} '{text}' counts as and", "write and, or or");
+        }
+
+        return IsOr(text);
+    }
+
+    public override void Write(CibOutput output, string name, bool value, string owner) =>
+        output.Text(name, value ? "or" : null);
+
+    private static bool IsOr(string? text) => "or".Equals(text, StringComparison.OrdinalIgnoreCase);
+}
+
+/// <summary>A comparison, which XML must name.</summary>
+internal sealed class ComparisonForm() : WordForm(All)
+{
+    /// <summary>All comparisons.</summary>
+    public static readonly ValueList<string> All = ["lt", "gt", "lte", "gte", "eq", "ne", "defined", "not_defined"];
+
+    public override string? Read(CibScope scope, CibElement element, string name) => scope.Required(element, name);
+}
+
+/// <summary>A length of time, kept as written.</summary>
+internal sealed class LengthForm : TextForm
+{
+    public override ValueKind Kind => ValueKind.Duration;
+
+    public override string? Read(FileScope body, string name, string owner)
+    {
+        _ = body.Duration(name);
+        return body.Text(name);
+    }
+
+    public override string? Read(CibScope scope, CibElement element, string name)
+    {
+        _ = scope.Interval(element, name);
+        return element[name];
+    }
+}
+
+/// <summary>Numbers and ranges of a date, by their units.</summary>
+/// <param name="child">The element that has them.</param>
+/// <param name="suffix">What its id ends with.</param>
+/// <param name="units">The units.</param>
+internal sealed class UnitsForm(string child, string suffix, SchemaSection units) : ValueForm<ValueMap<string>?>
+{
+    public override ValueKind Kind => ValueKind.Object;
+
+    public override string Child => child;
+
+    public override bool IsSet(ValueMap<string>? value) => value is not null;
+
+    public override ValueMap<string>? Read(FileScope body, string name, string owner) =>
+        body.Object(name)?.Attributes("", units.Keys)?.ToMap();
+
+    public override void Write(TreeFields fields, string name, ValueMap<string>? value, string owner) =>
+        fields.Object(name, (value ?? ValueMap<string>.Empty).Aggregate(
+            new TreeFields(), (all, pair) => all.Text(pair.Key, pair.Value)));
+
+    public override ValueMap<string>? Read(CibScope scope, CibElement element, string name) =>
+        (element.Child(child) is { } written ? scope.Resolve(written) : null)?.AttributesBut("id");
+
+    public override void Write(CibOutput output, string name, ValueMap<string>? value, string owner)
+    {
+        if (value is { } map)
+        {
+            output.Open(child, $"{owner}-{suffix}").All(map).Close();
+        }
+    }
+}

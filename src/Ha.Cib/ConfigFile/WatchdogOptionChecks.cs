@@ -1,0 +1,39 @@
+using Ha.Hocon;
+using Ha.InformationBase.Model;
+
+namespace Ha.InformationBase.ConfigFile;
+
+/// <summary>Where people rest on watchdogs (fencing-watchdog-timeout), and a lost node would stay unclean all the same.
+/// </summary>
+internal static class WatchdogOptionChecks
+{
+    /// <summary>True where watchdogs make lost nodes harmless; else each reason is a warning.</summary>
+    public static bool Check(Configuration configuration, DiagnosticList diagnostics)
+    {
+        if (WatchdogPromise.Asked(configuration) is null)
+        {
+            return false;
+        }
+
+        var option = configuration.Properties.Written(WatchdogPromise.Option)
+            ?? configuration.Properties.Written("stonith-watchdog-timeout") ?? default;
+        var at = new Position(option.Origin.File ?? "", option.Origin.Line, option.Origin.Column);
+        if (WatchdogPromise.WhyNot(configuration) is { } policy)
+        {
+            diagnostics.Warning(
+                "HA2145", at, $"{option.Name} frees nothing of a lost node: {policy}", "set no-quorum-policy = stop, or take a fencing device");
+            return false;
+        }
+
+        var votes = configuration.Nodes.Where(node => node.Kind == NodeKind.Member).Select(node => node.Votes).ToList();
+        if (votes.Count > 0 && !WatchdogPromise.OutlivesOne(votes))
+        {
+            diagnostics.Warning(
+                "HA2146", at, $"{option.Name} frees nothing of a lost node: with {votes.Count} nodes the loss of one takes the "
+                + "majority from the rest, and each watchdog would restart its host", "add a node, which may run nothing, or take a fencing device");
+            return false;
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,90 @@
+using System.Globalization;
+using System.Text;
+
+namespace Ha.InformationBase.Model;
+
+/// <summary>A time in the words of date(1), of which Pacemaker's alerts speak: %H:%M:%S.%06N.</summary>
+public static class TimePattern
+{
+    private const int MaxWidth = 9;
+
+    /// <summary>What can stand behind a %, for messages.</summary>
+    public const string Known = "%Y %y %m %d %e %j %H %I %p %M %S %N (with a width: %06N) %s %z %Z %a %A %b %B %F %T %D %R %%";
+
+    /// <summary>The first thing in a pattern that is not known; null where all is.</summary>
+    public static string? Wrong(string pattern) =>
+        TryShow(pattern, DateTimeOffset.UnixEpoch, out var wrong) is null ? wrong : null;
+
+    /// <summary>A time by a pattern that was checked.</summary>
+    public static string Show(string pattern, DateTimeOffset at) => TryShow(pattern, at, out _) ?? "";
+
+    private static string? TryShow(string pattern, DateTimeOffset at, out string wrong)
+    {
+        var text = new StringBuilder();
+        wrong = "";
+        for (var index = 0; index < pattern.Length; index++)
+        {
+            if (pattern[index] != '%')
+            {
+                text.Append(pattern[index]);
+                continue;
+            }
+
+            var begin = index++;
+            while (index < pattern.Length && char.IsAsciiDigit(pattern[index]))
+            {
+                index++;
+            }
+
+            var digits = pattern[(begin + 1)..Math.Min(index, pattern.Length)];
+            var part = index < pattern.Length && digits.Length <= 2 ? Part(pattern[index], digits, at) : null;
+            if (part is null)
+            {
+                wrong = pattern[begin..Math.Min(index + 1, pattern.Length)];
+                return null;
+            }
+
+            text.Append(part);
+        }
+
+        return text.ToString();
+    }
+
+    private static string? Part(char letter, string digits, DateTimeOffset at)
+    {
+        string In(string format) => at.ToString(format, CultureInfo.InvariantCulture);
+        if (letter == 'N')
+        {
+            var width = digits.Length == 0 ? MaxWidth : int.Parse(digits, CultureInfo.InvariantCulture);
+            return width is < 1 or > MaxWidth ? null : (In("fffffff") + "00")[..width];
+        }
+
+        return digits.Length > 0 ? null : letter switch
+        {
+            'Y' => In("yyyy"),
+            'y' => In("yy"),
+            'm' => In("MM"),
+            'd' => In("dd"),
+            'e' => In("%d").PadLeft(2),
+            'j' => at.DayOfYear.ToString("000", CultureInfo.InvariantCulture),
+            'H' => In("HH"),
+            'I' => In("hh"),
+            'p' => In("tt"),
+            'M' => In("mm"),
+            'S' => In("ss"),
+            's' => at.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture),
+            'z' => In("zzz").Replace(":", "", StringComparison.Ordinal),
+            'Z' => at.Offset == TimeSpan.Zero ? "UTC" : In("zzz"),
+            'a' => In("ddd"),
+            'A' => In("dddd"),
+            'b' => In("MMM"),
+            'B' => In("MMMM"),
+            'F' => In("yyyy-MM-dd"),
+            'T' => In("HH:mm:ss"),
+            'D' => In("MM/dd/yy"),
+            'R' => In("HH:mm"),
+            '%' => "%",
+            _ => null,
+        };
+    }
+}

@@ -1,9 +1,0 @@
-using Ha.Hocon;
-
-namespace Ha.InformationBase.Reader;
-
-/// <summary>Finds what is wrong with a configuration: how somebody who knows an agent has a say when a cluster file is
-/// read.</summary>
-/// <param name="configuration">The configuration, as far as it could be read.</param>
-/// <param name="diagnostics">Where it says so.</param>
-public delegate void ConfigurationCheck(Configuration configuration, DiagnosticList diagnostics);

@@ -1,0 +1,141 @@
+using Ha.Api;
+using Ha.Hocon;
+using Ha.InformationBase.ConfigFile;
+using Ha.Resources.Agents.BuiltIn;
+
+namespace Ha.Cli;
+
+/// <summary>A cluster file with its drop-ins, from disk.</summary>
+/// <param name="File">What it says; null when it cannot be read at all.</param>
+/// <param name="Text">The cluster file's own text.</param>
+/// <param name="Error">Why it cannot be read; empty when it can.</param>
+internal sealed record ClusterFileInput(ClusterFile? File, string Text, string Error)
+{
+    private const string DropInFolder = "conf.d";
+
+    /// <summary>Reads it. "-" is the standard input, without drop-ins and includes.</summary>
+    /// <param name="path">Path of the cluster file.</param>
+    /// <param name="allow">Environment variables that it may use.</param>
+    public static ClusterFileInput Read(string path, string[]? allow, AgentCatalog agents)
+    {
+        if (path.Length == 0 || path.Contains('\0', StringComparison.Ordinal))
+        {
+            return Unreadable($"'{UserText.Printable(path)}' is no path of a file");
+        }
+
+        var environment = new HoconEnvironment(
+            (allow ?? []).SelectMany(names => names.Split(',')).ToHashSet(StringComparer.Ordinal),
+            Environment.GetEnvironmentVariable);
+        try
+        {
+            if (path == "-")
+            {
+                using var input = Console.OpenStandardInput();
+                var bytes = Bounded(input, "the standard input", HoconDocument.MaxBytes);
+                return Of([("stdin", bytes)], new NoHoconFiles(), environment, agents);
+            }
+
+            var full = Path.GetFullPath(path);
+            if (Look(full, Directory.Exists))
+            {
+                return Unreadable($"{path} is a folder; write the path of the file in it");
+            }
+
+            var folder = Path.GetDirectoryName(full)!;
+            var parts = new List<(string, byte[])> { (Path.GetFileName(full), Bytes(full)) };
+            parts.AddRange(Look(Path.Combine(folder, DropInFolder), DropIns)
+                .Select(item => ($"{DropInFolder}/{Path.GetFileName(item)}", DropIn(item))));
+
+            var files = new FolderHoconFiles(folder);
+            var read = Of(parts, files, environment, agents);
+            var open = parts.Select(part => part.Item1).Where(name => IsOpenToAll(Path.Combine(folder, name)))
+                .Concat(files.OpenToAll);
+            IReadOnlyList<Diagnostic> all = [.. read.File!.Diagnostics, .. open.Select(Open)];
+            return read with { File = read.File with { Diagnostics = all } };
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return Unreadable($"there is no file {path}; examples are in hocon/examples, then: ha check FILE");
+        }
+        catch (UnauthorizedAccessException)
+        {
+            return Unreadable($"no permission to read {path}; ls -l {path}");
+        }
+        catch (IOException e)
+        {
+            return Unreadable($"{path} cannot be read: {e.Message}");
+        }
+    }
+
+    /// <summary>The bytes of one file; null, with the reason, when it cannot be read.</summary>
+    public static (byte[]? Bytes, string Error) ReadBytes(string path)
+    {
+        try
+        {
+            return path.Length == 0 || path.Contains('\0', StringComparison.Ordinal)
+                ? (null, $"'{UserText.Printable(path)}' is no path of a file")
+                : (Bytes(path), "");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return (null, $"{path} cannot be read: {e.Message}");
+        }
+    }
+
+    private static ClusterFileInput Of(
+        IReadOnlyList<(string File, byte[] Bytes)> parts, IHoconFiles files, HoconEnvironment environment,
+        AgentCatalog agents) =>
+        new(ClusterFileReader.Read(parts, files, environment, agents.FileRules), MarkedText.Of(parts[0].Bytes), "");
+
+    private static ClusterFileInput Unreadable(string error) => new(null, "", error);
+
+    // Whoever may write it says what runs as root.
+    private static bool IsOpenToAll(string path) =>
+        FileFacts.Of(path) is { Kind: FileKind.File } facts && (facts.Mode & UnixFileMode.OtherWrite) != 0;
+
+    private static Diagnostic Open(string name) => new(
+        Severity.Warning, "HA1108", new Position(name, 1, 1), $"everybody on this host can change {name}", $"chmod o-w {name}")
+    {
+        IsPrivate = true,
+    };
+
+    private static string[] DropIns(string folder) => Directory.Exists(folder)
+        ? [.. Directory.EnumerateFiles(folder, "*.conf").Order(StringComparer.Ordinal)] : [];
+
+    // Nobody asked for it by name: a pipe there is a mistake, and would never end.
+    private static byte[] DropIn(string path) =>
+        RegularFile.Read(path, HoconDocument.MaxBytes, out var file) is { Length: > 0 } refused
+            ? throw new IOException($"{path} {refused}")
+            : file!.Bytes;
+
+    // A pipe that was asked for by name has something to say when whoever writes it has.
+    private static byte[] Bytes(string path) =>
+        Look(path, FileFacts.Behind) is { Kind: not FileKind.File } ? Whole(path) : Look(path, Whole);
+
+    private static byte[] Whole(string path)
+    {
+        using var stream = System.IO.File.OpenRead(path);
+        return Bounded(stream, path, HoconDocument.MaxBytes);
+    }
+
+    private static T Look<T>(string path, Func<string, T> look) =>
+        TimedLook.Try(path, () => look(path), out var seen) ? seen : throw new IOException($"{path} {TimedLook.NoAnswer}");
+
+    /// <summary>Reads what may be a device or a pipe, which has no length to look at first.</summary>
+    /// <exception cref="IOException">It is longer than <paramref name="most"/> bytes.</exception>
+    public static byte[] Bounded(Stream stream, string name, long most)
+    {
+        using var bytes = new MemoryStream();
+        var buffer = new byte[81_920];
+        while (stream.Read(buffer) is > 0 and var read)
+        {
+            bytes.Write(buffer, 0, read);
+            if (bytes.Length > most)
+            {
+                throw new IOException($"{name} is longer than {most} bytes");
+            }
+        }
+
+        return bytes.ToArray();
+    }
+}

@@ -1,0 +1,89 @@
+using System.CommandLine;
+using Ha.Resources.Agents.BuiltIn;
+
+namespace Ha.Cli;
+
+/// <summary>The root of the command tree: the options that every command accepts, and the built-in agents.</summary>
+internal sealed class CommandRoot : RootCommand
+{
+    /// <summary>Where a node listens for the command line.</summary>
+    public const string DefaultSocket = "/run/ha/api.sock";
+
+    private static readonly Option<bool> s_json = new("--json")
+    {
+        Description = "Print one JSON object on the standard output",
+        Recursive = true,
+    };
+
+    private static readonly Option<bool> s_quiet = new("--quiet", "-q")
+    {
+        Description = "Print nothing but the result",
+        Recursive = true,
+    };
+
+    private static readonly Option<bool> s_noColor = new("--no-color")
+    {
+        Description = "No colours (also: NO_COLOR in the environment)",
+        Recursive = true,
+    };
+
+    private static readonly Option<string> s_timeout = Cli.Arguments.DurationOption(
+        "--timeout", "How long the node may take to answer, such as 10s (changes: 25s)");
+
+    private static readonly Option<string> s_socket = new("--socket")
+    {
+        Description = "The node's socket",
+        DefaultValueFactory = _ => Environment.GetEnvironmentVariable("HA_SOCKET") ?? DefaultSocket,
+        Recursive = true,
+        Hidden = true,
+    };
+
+    private readonly Func<AgentCatalog> _agents;
+
+    /// <summary>Creates a root without commands.</summary>
+    /// <param name="agents">Returns the built-in agents. It is called only by commands that need them, because loading
+    /// the agents' assemblies would slow down the start of every other command.</param>
+    public CommandRoot(Func<AgentCatalog> agents)
+        : base("HaCluster keeps services, virtual IPs and databases running on the hosts that work.")
+    {
+        _agents = agents;
+        foreach (var option in (Option[])[s_json, s_quiet, s_noColor, s_timeout, s_socket])
+        {
+            Add(option);
+        }
+
+        s_timeout.Recursive = true;
+    }
+
+    public AgentCatalog Agents => _agents();
+
+    /// <summary>How a command was called.</summary>
+    public static Invocation InvocationOf(ParseResult parsed)
+    {
+        var json = parsed.GetValue(s_json);
+        return new Invocation
+        {
+            Socket = parsed.GetValue(s_socket) ?? DefaultSocket,
+            IsSocketGiven = Environment.GetEnvironmentVariable("HA_SOCKET") is { Length: > 0 }
+                || parsed.GetResult(s_socket) is { Implicit: false },
+            Root = (CommandRoot)parsed.RootCommandResult.Command,
+            Json = json,
+            Quiet = parsed.GetValue(s_quiet),
+            Color = parsed.InvocationConfiguration is AnsweredCall answered
+                ? answered.MayColor && !json && !parsed.GetValue(s_noColor)
+                : MayColor(
+                    json || parsed.GetValue(s_noColor), Console.IsOutputRedirected,
+                    Environment.GetEnvironmentVariable("NO_COLOR"), Environment.GetEnvironmentVariable("TERM")),
+            Interactive = parsed.InvocationConfiguration is not AnsweredCall && !Console.IsInputRedirected
+                && !Console.IsErrorRedirected,
+            Timeout = Cli.Arguments.Duration(parsed.GetValue(s_timeout)),
+            Out = parsed.InvocationConfiguration.Output,
+            Error = parsed.InvocationConfiguration.Error,
+        };
+    }
+
+    /// <summary>Colours only for a terminal that can show them, and that nobody asked to be plain
+    /// (no-color.org).</summary>
+    internal static bool MayColor(bool isPlain, bool isRedirected, string? noColor, string? terminal) =>
+        !isPlain && !isRedirected && string.IsNullOrEmpty(noColor) && terminal is not (null or "" or "dumb");
+}

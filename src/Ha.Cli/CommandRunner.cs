@@ -1,0 +1,75 @@
+using System.CommandLine;
+using System.CommandLine.Invocation;
+using System.Text.Json;
+using Ha.Api;
+using Ha.Api.Replies;
+
+namespace Ha.Cli;
+
+/// <summary>Parses a command line, reports usage errors, and invokes the command.</summary>
+internal static class CommandRunner
+{
+    /// <summary>Runs a command line in the process that the user started, and returns its exit code.</summary>
+    public static async Task<int> Run(CommandRoot root, string[] args, TextWriter output, TextWriter error)
+    {
+        var configuration = new InvocationConfiguration { Output = output, Error = error };
+        var parsed = Parse(root, args);
+        if (args.Length == 0)
+        {
+            await Parse(root, ["--help"]).InvokeAsync(configuration).ConfigureAwait(false);
+            return ExitCode.Usage;
+        }
+
+        if (parsed.Errors.Count > 0)
+        {
+            return Refuse(parsed, args, output, error);
+        }
+
+        // The library's own handler ends a service after two seconds, and fails when a second signal comes.
+        configuration.ProcessTerminationTimeout = null;
+        if (parsed.CommandResult.Command is ServiceCommand || parsed.Action is not AsynchronousCommandLineAction)
+        {
+            return await parsed.InvokeAsync(configuration).ConfigureAwait(false);
+        }
+
+        using var interruption = new Interruption();
+        return await parsed.InvokeAsync(configuration, interruption.Token).ConfigureAwait(false);
+    }
+
+    /// <summary>Runs a command line that somebody else typed, in the node's own process.</summary>
+    public static async Task<int> Answer(CommandRoot root, string[] args, AnsweredCall call)
+    {
+        ParseResult parsed;
+        lock (root)
+        {
+            parsed = Parse(root, args);
+        }
+
+        call.ProcessTerminationTimeout = null;
+        return parsed.Errors.Count > 0
+            ? Refuse(parsed, args, call.Output, call.Error)
+            : await parsed.InvokeAsync(call).ConfigureAwait(false);
+    }
+
+    /// <summary>Reads a command line. A word that begins with @ is a word, not a file.</summary>
+    public static ParseResult Parse(RootCommand root, IReadOnlyList<string> args) =>
+        root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
+
+    private static int Refuse(ParseResult parsed, string[] args, TextWriter output, TextWriter error)
+    {
+        var lines = Mistakes.Of(parsed);
+        if (args.Contains("--json"))
+        {
+            var reply = new ErrorReply { Code = ExitCode.Usage, Text = string.Join('\n', lines) };
+            output.WriteLine(JsonSerializer.Serialize(reply, ReplyJson.Default.ErrorReply));
+            return ExitCode.Usage;
+        }
+
+        foreach (var line in lines)
+        {
+            error.WriteLine(line.StartsWith("usage: ", StringComparison.Ordinal) ? line : $"ha: {line}");
+        }
+
+        return ExitCode.Usage;
+    }
+}

@@ -1,0 +1,65 @@
+using System.CommandLine;
+using Ha.Api;
+using Ha.InformationBase.Model;
+
+namespace Ha.Cli.Commands.Changes;
+
+/// <summary>`ha restart`: a resource is stopped, and runs again when it has.</summary>
+internal static class RestartCommand
+{
+    private const string Role = "target-role";
+    private const string Stopped = "Stopped";
+
+    /// <summary>The command.</summary>
+    public static Command Make()
+    {
+        var name = Arguments.Name("resource", "What to stop and start again");
+        var flags = new ChangeFlags();
+        var command = new Command("restart", "Stop a resource, and let it run again") { name };
+        flags.AddTo(command);
+        command.SetAction((parsed, cancel) => Restart(parsed, flags, parsed.GetRequiredValue(name), cancel));
+        return command;
+    }
+
+    private static async Task<int> Restart(
+        ParseResult parsed, ChangeFlags flags, string resource, CancellationToken cancel)
+    {
+        string? before = null;
+        var isSent = false;
+        var call = CommandRoot.InvocationOf(parsed);
+        await using var first = new StringWriter();
+        var code = await ChangeRun.Submit(
+            parsed, flags, cancel, named: [resource],
+            cib => CibNames.UnknownResource(cib, resource) ?? Find(cib, resource, out before),
+            (reason, _) =>
+            {
+                isSent = !parsed.GetValue(flags.DryRun);
+                return new CibChange.SetMeta(resource, Role, Stopped, reason);
+            },
+            call with { Out = first }, mustWait: true).ConfigureAwait(false);
+        if (!isSent || code is not (ExitCode.Ok or ExitCode.TimedOut or ExitCode.ConnectionLost))
+        {
+            // Else the result is that of the second half.
+            await call.Out.WriteAsync(first.ToString()).ConfigureAwait(false);
+            return code;
+        }
+
+        // Also after Ctrl-C, and where the stop takes longer than anybody waits: it is not to stay stopped.
+        return await ChangeRun.Submit(
+            parsed, flags, CancellationToken.None, named: [resource], _ => null,
+            (reason, _) => new CibChange.SetMeta(resource, Role, before, reason),
+            mustWait: !cancel.IsCancellationRequested && !parsed.GetValue(flags.NoWait)).ConfigureAwait(false);
+    }
+
+    // What commands set before comes back afterwards; what is to be stopped has nothing to restart.
+    private static string? Find(Cib cib, string resource, out string? before)
+    {
+        var sets = CibNames.AllResources(cib.Configuration).First(one => one.Id == resource.Split(':')[0]).Meta;
+        var roles = sets
+            .SelectMany(set => set.Values.Where(pair => pair.Name == Role).Select(pair => (set.Id, pair.Value)))
+            .ToList();
+        before = roles.FirstOrDefault(role => role.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal)).Value;
+        return (before ?? roles.FirstOrDefault().Value) == Stopped
+            ? $"{resource} is not to run: ha start {resource} lets it" : null;
+    }
+}

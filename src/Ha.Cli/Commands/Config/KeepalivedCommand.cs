@@ -1,0 +1,102 @@
+using System.CommandLine;
+using System.Globalization;
+using Ha.Api;
+using Ha.Hocon;
+using Ha.Vrrp.Keepalived;
+
+namespace Ha.Cli.Commands.Config;
+
+/// <summary>`ha config import keepalived FILE`: virtual routers of keepalived's configuration.</summary>
+internal static class KeepalivedCommand
+{
+    /// <summary>The command.</summary>
+    public static Command Import()
+    {
+        var file = new Argument<string>("file") { Description = "A keepalived.conf" };
+        var name = Arguments.NameOption("--name", "The name of its host among the members (default: this host's)");
+        var output = new Option<string?>("--out") { Description = "Write the file here, for root alone" };
+        var force = new Option<bool>("--force") { Description = "With --out: replace what is there" };
+        var configId = new Option<string?>("--config-id", "-i")
+        {
+            Description = "What its lines that begin with @ are for, as keepalived -i (default: the host's name)",
+        };
+        var command = new Command("keepalived", "Of keepalived.conf, for 'ha vrrp run'; says what it cannot carry over")
+        {
+            file, name, configId, output, force,
+        };
+        command.SetAction(parsed => Run(
+            CommandRoot.InvocationOf(parsed), parsed.GetValue(file)!, parsed.GetValue(name) ?? Environment.MachineName,
+            parsed.GetValue(configId), parsed.GetValue(output), parsed.GetValue(force)));
+        return command;
+    }
+
+    private static int Run(
+        Invocation call, string path, string node, string? configId, string? output, bool isForced)
+    {
+        if (output is not null && File.Exists(output) && !isForced)
+        {
+            return call.Fail(ExitCode.Refused, $"{output} exists; add --force to replace it, or name another file");
+        }
+
+        var (bytes, error) = ClusterFileInput.ReadBytes(path);
+        if (bytes is null)
+        {
+            return call.Fail(ExitCode.BadData, error);
+        }
+
+        var folder = Path.GetDirectoryName(Path.GetFullPath(path)) ?? "/";
+        var source = new KeepalivedSource(configId ?? node.Split('.')[0], folder, Included);
+        var result = KeepalivedImport.Of(MarkedText.Of(bytes), node, source);
+        if (result.Text.Length == 0)
+        {
+            return call.Fail(ExitCode.BadData, $"{path}:{string.Join($"\n{path}:", result.Problems)}");
+        }
+
+        var reply = new ImportReply
+        {
+            Text = result.Text,
+            Notes = [.. result.Notes.Select(note => $"{path}:{note}")],
+            Problems = [.. result.Problems.Select(problem => $"{path}:{problem}")],
+        };
+        if (output is not null && !ConfigCommands.TryWrite(output, result.Text, out var why))
+        {
+            return call.Fail(ExitCode.Failed, $"{output} cannot be written: {why}");
+        }
+
+        call.PrintDocument(reply, ConfigJson.Default.ImportReply, item => output is null ? item.Text : "");
+        if (!call.Json)
+        {
+            foreach (var line in reply.Notes.Concat(reply.Problems))
+            {
+                call.Note(line);
+            }
+
+            call.Note(string.Create(
+                CultureInfo.InvariantCulture,
+                $"{path}: {reply.Notes.Length} notes, {reply.Problems.Length} problems; next: ha vrrp check {output ?? "FILE"} --name {node}"));
+        }
+
+        return reply.Problems.Length > 0 ? ExitCode.BadConfiguration : ExitCode.Ok;
+    }
+    // Wildcards stand in the last part of the path, as in /etc/keepalived/conf.d/*.conf.
+    private static IReadOnlyList<(string Folder, string? Text)> Included(string name, string folder)
+    {
+        var path = Path.GetFullPath(Path.Combine(folder, name));
+        var place = Path.GetDirectoryName(path) ?? "/";
+        string[] Files() => Directory.Exists(place) ? Directory.GetFiles(place, Path.GetFileName(path)) : [];
+        try
+        {
+            return TimedLook.Try(path, Files, out var files)
+                ? [
+                    .. files.Order(StringComparer.Ordinal)
+                        .Select(file => (place, RegularFile.Read(file, HoconDocument.MaxBytes, out var read).Length == 0
+                            ? MarkedText.Of(read!.Bytes) : null)),
+                ]
+                : [(place, null)];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return [];
+        }
+    }
+}

@@ -1,0 +1,110 @@
+using System.CommandLine;
+using System.Globalization;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.Cli.Commands.Simulation;
+using Ha.Cli.Text;
+using Ha.Policy;
+
+namespace Ha.Cli.Commands.Queries;
+
+/// <summary>Why is something as it is: in the running cluster, or in a file alone.</summary>
+internal static class WhyCommand
+{
+    private static readonly Argument<string> s_name = Arguments.Name("name", "A resource or a node");
+    private static readonly Option<string> s_on = Arguments.NameOption("--on", "Why (not) on this node");
+    private static readonly Option<bool> s_promoted = new("--promoted") { Description = "Why (not) promoted" };
+
+    private static readonly Option<string?> s_cib = new("--cib", "-x")
+    {
+        Description = "In a CIB in Pacemaker's XML, or a cluster file, rather than in the running cluster",
+    };
+
+    private static readonly Option<string?> s_at = new("--at", "-t")
+    {
+        Description = "At a moment of the past, as ha events has it: 03:12:05, 2026-02-28T03:12, or 20m ago; with --cib: the time that "
+            + "counts as now",
+    };
+
+    private static readonly Option<string[]> s_allow = new("--allow-env")
+    {
+        Description = "With --cib: environment variables that a cluster file may use",
+    };
+
+    /// <summary>The command.</summary>
+    public static Command Create()
+    {
+        var command = new Command("why", "Why a resource runs where it does, or does not run")
+        {
+            s_name, s_on, s_promoted, s_cib, s_at, s_allow,
+        };
+        command.SetAction((parsed, cancel) => parsed.GetValue(s_cib) is { } path
+            ? Task.FromResult(InFile(CommandRoot.InvocationOf(parsed), parsed, path))
+            : InCluster(CommandRoot.InvocationOf(parsed), parsed, cancel));
+        return command;
+    }
+
+    private static async Task<int> InCluster(Invocation call, ParseResult parsed, CancellationToken cancel)
+    {
+        var at = parsed.GetValue(s_at);
+        var moment = at is null ? null : PastMoment.Of(at, Clock());
+        if (at is not null && moment is null)
+        {
+            return call.Fail(ExitCode.Usage, $"--at '{UserText.Printable(at)}' is no moment of the past; write one such as "
+                + "03:12:05 (UTC, as ha events has it), 2026-02-28T03:12 or 20m");
+        }
+
+        using var client = call.Connect();
+        var promoted = parsed.GetValue(s_promoted) ? "true" : "false";
+        var query = $"v1/why/{Uri.EscapeDataString(parsed.GetRequiredValue(s_name))}?promoted={promoted}"
+            + (parsed.GetValue(s_on) is { } node ? $"&on={Uri.EscapeDataString(node)}" : "")
+            + (moment is { } then ? string.Create(CultureInfo.InvariantCulture, $"&atMs={then.ToUnixTimeMilliseconds()}") : "");
+        var answer = await client.Get(query, ReplyJson.Default.WhyReply, cancel).ConfigureAwait(false);
+        if (answer.Value is not { } why)
+        {
+            return call.Fail(answer.Error!);
+        }
+
+        call.Print(why, ReplyJson.Default.WhyReply, WhyText.Of);
+        return ExitCode.Ok;
+    }
+
+    private static DateTimeOffset Clock()
+    {
+#pragma warning disable RS0030 // People's time is the time of day.
+        return DateTimeOffset.UtcNow;
+#pragma warning restore RS0030
+    }
+
+    private static int InFile(Invocation call, ParseResult parsed, string path)
+    {
+        var code = SimulationInput.Start(call, path, parsed.GetValue(s_allow), parsed.GetValue(s_at), out var start);
+        if (start is null)
+        {
+            return code;
+        }
+
+        var name = parsed.GetRequiredValue(s_name);
+        var on = parsed.GetValue(s_on);
+        var report = PolicyReport.Of(start.Cib, start.Now);
+        if (on is not null && !report.Nodes.Any(node => node.Name == on))
+        {
+            return call.Fail(
+                ExitCode.NoSuchObject, CibNames.Missing("node", on, [.. report.Nodes.Select(node => node.Name)]));
+        }
+
+        var why = parsed.GetValue(s_promoted)
+            ? InstancesWhy.OfPromotion(start.Cib, [.. report.Resources], name)
+            : FileWhyView.Of(start.Cib, report, name, on);
+        if (why is null)
+        {
+            return call.Fail(
+                ExitCode.NoSuchObject,
+                CibNames.Missing("resource or node", name, FileWhyView.Names(start.Cib, report)));
+        }
+
+        call.Print(WhyView.WithTurn(why, start.Cib, start.Now), ReplyJson.Default.WhyReply, WhyText.Of);
+        return ExitCode.Ok;
+    }
+}

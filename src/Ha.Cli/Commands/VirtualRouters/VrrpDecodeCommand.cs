@@ -1,0 +1,117 @@
+using System.CommandLine;
+using System.Text;
+using System.Text.Json;
+using Ha.Api;
+using Ha.Cli.Text;
+using Ha.Vrrp.Capture;
+using Ha.Vrrp.Protocol;
+
+namespace Ha.Cli.Commands.VirtualRouters;
+
+/// <summary>What is in a capture, and with a configuration why a virtual router listens to a frame or does not.
+/// </summary>
+internal static class VrrpDecodeCommand
+{
+    // Longer captures are cut up with tcpdump -C.
+    private const long MaxFileBytes = 1024 * 1024 * 1024;
+
+    // As people write addresses and times: not escaped for HTML.
+    private static readonly JsonWriterOptions s_json = new()
+    {
+        Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+    };
+
+    /// <summary>Prints a line for each frame.</summary>
+    /// <param name="call">How it was called.</param>
+    /// <param name="path">The capture.</param>
+    /// <param name="receiver">Who judges; null for nobody.</param>
+    public static int Decode(Invocation call, string path, VrrpReceiver? receiver)
+    {
+        var (bytes, error) = Bytes(path);
+        if (bytes is null)
+        {
+            return call.Fail(ExitCode.BadData, error);
+        }
+
+        using var line = new MemoryStream();
+        var (capture, why) = PacketCapture.Read(bytes);
+        if (capture is null)
+        {
+            return PacketCapture.IsNextGeneration(bytes)
+                ? DecodeNextGeneration(call, path, receiver, line) : call.Fail(ExitCode.BadData, $"{path} {why}");
+        }
+
+        foreach (var frame in capture.Frames)
+        {
+            Write(call, frame, bytes.AsSpan(frame.At, frame.Length), capture.Link, receiver, line);
+        }
+
+        return capture.Error.Length == 0 ? ExitCode.Ok : call.Fail(ExitCode.BadData, $"{path}: {capture.Error}");
+    }
+
+    // What Wireshark and newer tcpdumps write has a form that libpcap knows.
+    private static int DecodeNextGeneration(Invocation call, string path, VrrpReceiver? receiver, MemoryStream line)
+    {
+        using var source = CaptureSource.Read(path, "", out var error);
+        if (source is null)
+        {
+            return call.Fail(ExitCode.BadData, error);
+        }
+
+        TimeSpan? first = null;
+        for (var number = 1; source.Next(out var frame) == CaptureStep.Frame; number++)
+        {
+            first ??= source.At;
+            var since = (source.At - first.Value).Ticks * TimeSpan.NanosecondsPerTick;
+            Write(
+                call, new CapturedFrame(number, since, 0, frame.Length), frame, source.Link, receiver, line);
+        }
+
+        return ExitCode.Ok;
+    }
+
+    private static void Write(
+        Invocation call, CapturedFrame at, ReadOnlySpan<byte> frame, LinkType link, VrrpReceiver? receiver,
+        MemoryStream line)
+    {
+        line.SetLength(0);
+        using (var json = new Utf8JsonWriter(line, s_json))
+        {
+            json.WriteStartObject();
+            var message = CapturedFrameView.Write(json, at, frame, link, out var parts);
+            if (receiver is not null && parts.PayloadAt > 0 && (!message.IsEmpty || IsLaterPiece(parts)))
+            {
+                receiver.Write(json, message, parts);
+            }
+
+            json.WriteEndObject();
+        }
+
+        call.Out.WriteLine(Encoding.UTF8.GetString(line.GetBuffer(), 0, (int)line.Length));
+    }
+
+    private static bool IsLaterPiece(in FrameParts parts) =>
+        parts.IsLaterFragment && parts.Protocol == VrrpCodec.Protocol;
+
+    private static (byte[]? Bytes, string Error) Bytes(string path)
+    {
+        try
+        {
+            return new FileInfo(path).Length > MaxFileBytes
+                ? (null, $"{path} has more than 1 GiB; cut it up with: tcpdump -r {path} -w PART -C 500")
+                : (File.ReadAllBytes(path), "");
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return (null, $"there is no file {path}; write one with: tcpdump -w {path} 'ip proto 112'");
+        }
+        catch (UnauthorizedAccessException)
+        {
+            return (null, $"no permission to read {path}, or it is a folder; ls -ld {path}");
+        }
+        catch (Exception e) when (e is IOException or ArgumentException)
+        {
+            return (null, $"cannot read '{UserText.Printable(path)}': {e.Message}");
+        }
+    }
+}

@@ -1,0 +1,332 @@
+using System.CommandLine;
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using System.Text.Json;
+using Akka.Event;
+using Ha.Api;
+using Ha.Cli.Text;
+using Ha.Hocon;
+using Ha.InformationBase.Model;
+using Ha.Resources.Linux;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Daemon;
+using Ha.Vrrp.Guard;
+using Ha.Vrrp.Network;
+using Ha.Vrrp.Track;
+
+namespace Ha.Cli.Commands.VirtualRouters;
+
+/// <summary>`ha vrrp ...`: virtual routers on this host, without a cluster.</summary>
+internal static class VrrpRunCommands
+{
+    private const string DefaultControl = "/run/ha/vrrp.sock";
+
+    /// <summary>Adds them.</summary>
+    public static void AddTo(Command vrrp)
+    {
+        vrrp.Add(Run());
+        vrrp.Add(Member());
+        vrrp.Add(Check());
+        vrrp.Add(List());
+        vrrp.Add(Show());
+        vrrp.Add(Order("yield", "Give the addresses up now, for a planned move: no time-out is waited for"));
+        vrrp.Add(Order("take", "Take the addresses now"));
+    }
+
+    private static Option<string> Control() => new("--control")
+    {
+        Description = $"The process's socket (default: {DefaultControl})",
+        DefaultValueFactory = _ => DefaultControl,
+    };
+
+    private static Option<string> Name() =>
+        Arguments.NameOption("--name", "This host's name among the members (default: the host's name)");
+
+    private static Argument<string> File() => new("file") { Description = "A file with a vrrp section" };
+
+    private static Command Run()
+    {
+        var (file, name, control) = (File(), Name(), Control());
+        var debug = new Option<bool>("--debug") { Description = "Log more" };
+        var guarded = new Option<string?>("--guarded") { Hidden = true };
+        var command = new ServiceCommand("run", "Run the virtual routers of a file until SIGTERM")
+        {
+            file, name, control, debug, guarded,
+        };
+        command.SetAction(async (parsed, _) =>
+        {
+            var call = CommandRoot.InvocationOf(parsed);
+            var host = parsed.GetValue(name) ?? Environment.MachineName;
+            var guard = parsed.GetValue(guarded);
+            var (code, plan) = Load(call, parsed.GetValue(file)!, host, isAgain: guard is not null);
+            if (plan is null)
+            {
+                return code;
+            }
+
+            var log = new ConsoleLog(parsed.GetValue(debug) ? LogLevel.DebugLevel : LogLevel.InfoLevel);
+            return guard is null
+                ? Guard(call, plan, parsed.GetValue(control)!, log)
+                : await Run(call, host, plan, parsed.GetValue(control)!, log, guard).ConfigureAwait(false);
+        });
+        return command;
+    }
+
+    // What the node starts for each virtual router of the cluster.
+    private static Command Member()
+    {
+        var (file, control) = (new Argument<string>("file") { Description = "Parameters, as the node wrote them" }, Control());
+        var command = new ServiceCommand("member", "The real-time process of a virtual router of the cluster; the node starts it")
+        {
+            file, control,
+        };
+        command.SetAction(async (parsed, _) =>
+        {
+            var call = CommandRoot.InvocationOf(parsed);
+            var path = parsed.GetValue(file)!;
+            try
+            {
+                var text = await System.IO.File.ReadAllTextAsync(path).ConfigureAwait(false);
+                var member = JsonSerializer.Deserialize(text, VrrpJson.Default.VrrpMemberFile)
+                    ?? throw new JsonException("it holds no parameters");
+                var (plan, mistake) = RouterChild.PlanOf(
+                    member.Resource, member.Node, ValueMap<string>.Of(member.Parameters));
+                var socket = parsed.GetValue(control)!;
+                await System.IO.File.WriteAllTextAsync($"{socket}.pid", $"{Environment.ProcessId}").ConfigureAwait(false);
+                return plan is null
+                    ? call.Fail(ExitCode.BadConfiguration, $"{path}: {mistake}")
+                    : await RunMember(call, member.Node, plan, socket).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
+            {
+                return call.Fail(ExitCode.BadData, $"{path}: {e.Message}");
+            }
+        });
+        return command;
+    }
+
+    // The cluster's node stands behind it, so there is no guard: a killed one's addresses end with their leases.
+    private static Task<int> RunMember(Invocation call, string host, VrrpPlan plan, string control) =>
+        RunUntilAsked(call, () => new VrrpProcess(host, plan, control, new ConsoleLog(LogLevel.InfoLevel)));
+
+    // This process starts itself once more: one speaks, and the other stands behind it.
+    private static int Guard(Invocation call, VrrpPlan plan, string control, ConsoleLog log)
+    {
+        try
+        {
+            var words = Environment.GetCommandLineArgs();
+            var program = Environment.ProcessPath!;
+            var isHost = Path.GetFileNameWithoutExtension(program) == "dotnet";
+            using var guarded = new GuardedProcess(
+                plan, program, isHost ? words : words[1..], VrrpProcess.MemoryOf(control),
+                text => log.Write(LogLevel.WarningLevel, "guard", text));
+            using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, context => End(context, guarded));
+            using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, context => End(context, guarded));
+            return guarded.Run();
+        }
+        catch (LinkException e)
+        {
+            return call.Fail(ExitCode.Failed, e.Message);
+        }
+    }
+
+    private static void End(PosixSignalContext context, GuardedProcess guarded)
+    {
+        context.Cancel = true;
+        guarded.End();
+    }
+
+    private static async Task<int> Run(
+        Invocation call, string host, VrrpPlan plan, string control, ConsoleLog log, string guard)
+    {
+        try
+        {
+            using var board = GuardBoard.Open(guard, plan);
+            return await RunUntilAsked(call, () =>
+            {
+                var process = new VrrpProcess(host, plan, control, log, board);
+                board.WhenGuardEnds(process.Leave);
+                return process;
+            }).ConfigureAwait(false);
+        }
+        catch (LinkException e)
+        {
+            return call.Fail(ExitCode.Failed, e.Message);
+        }
+    }
+
+    // Signals are taken until the process has left: Ctrl-C reaches it and its guard, who then asks it once more, and a
+    // signal that nobody takes would cut its leave-taking short.
+    private static async Task<int> RunUntilAsked(Invocation call, Func<VrrpProcess> begin)
+    {
+        var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Take);
+        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Take);
+        try
+        {
+            await using var process = begin();
+            _ = asked.Task.ContinueWith(_ => process.Leave(), TaskScheduler.Default);
+            await process.Run().ConfigureAwait(false);
+            return process.IsOutdated ? GuardChecks.StartAgain : ExitCode.Ok;
+        }
+        catch (LinkException e)
+        {
+            return call.Fail(ExitCode.Failed, e.Message);
+        }
+
+        void Take(PosixSignalContext context)
+        {
+            context.Cancel = true;
+            asked.TrySetResult();
+        }
+    }
+
+    private static Command Check()
+    {
+        var (file, name) = (File(), Name());
+        var command = new Command("check", "Check a file against this host; changes nothing") { file, name };
+        command.SetAction(parsed =>
+        {
+            var call = CommandRoot.InvocationOf(parsed);
+            var path = parsed.GetValue(file)!;
+            var (code, plan) = Load(call, path, parsed.GetValue(name) ?? Environment.MachineName);
+            if (plan is not null)
+            {
+                foreach (var problem in ScriptChecks.Of(plan))
+                {
+                    call.Note($"warning {path}: {problem}");
+                }
+
+                call.Note($"{path}: {plan.Routers.Count} virtual routers can run here: "
+                    + string.Join(", ", plan.Routers.Select(router => router.Settings.Id)));
+            }
+
+            return code;
+        });
+        return command;
+    }
+
+    private static (int Code, VrrpPlan? Plan) Load(Invocation call, string path, string host, bool isAgain = false)
+    {
+        var (bytes, error) = ClusterFileInput.ReadBytes(path);
+        if (bytes is null)
+        {
+            return (call.Fail(ExitCode.BadData, error), null);
+        }
+
+        var (section, diagnostics) = VrrpReader.ReadFile(Path.GetFileName(path), bytes, isClusterFile: true);
+        if (section is null || (diagnostics.Count > 0 && !isAgain))
+        {
+            DiagnosticsText.Print(call, path, diagnostics, section is null);
+        }
+
+        if (section is null)
+        {
+            return (ExitCode.BadConfiguration, null);
+        }
+
+        var (plan, mistakes) = VrrpPlanner.Of(section, host, InterfaceAddresses.Of);
+        return plan is null ? (call.Fail(ExitCode.BadConfiguration, string.Join("\nha: ", mistakes)), null) : (ExitCode.Ok, plan);
+    }
+
+    private static Command List()
+    {
+        var control = Control();
+        var command = new Command("ls", "The virtual routers of this host") { control };
+        command.SetAction(parsed =>
+        {
+            var call = CommandRoot.InvocationOf(parsed);
+            if (Ask(call, parsed.GetValue(control)!, out var code) is not { } reply)
+            {
+                return code;
+            }
+
+            call.Print(reply, VrrpJson.Default.VrrpReply, VrrpView.Table);
+            return ExitCode.Ok;
+        });
+        return command;
+    }
+
+    private static Command Show()
+    {
+        var control = Control();
+        var router = new Argument<string?>("router") { Description = "One of them", Arity = ArgumentArity.ZeroOrOne };
+        var command = new Command("show", "All that is known of the virtual routers of this host") { router, control };
+        command.SetAction(parsed =>
+        {
+            var call = CommandRoot.InvocationOf(parsed);
+            if (Ask(call, parsed.GetValue(control)!, out var code) is not { } reply)
+            {
+                return code;
+            }
+
+            var id = parsed.GetValue(router);
+            var shown = reply.Routers.Where(one => id is null || one.Id == id).ToList();
+            if (shown.Count == 0)
+            {
+                return call.Fail(
+                    ExitCode.NoSuchObject, $"there is no virtual router '{id}'; "
+                        + Suggestion.For(id ?? "", reply.Routers.Select(one => one.Id)));
+            }
+
+            call.Print(
+                reply with { Routers = shown }, VrrpJson.Default.VrrpReply,
+                item => string.Join('\n', item.Routers.Select(one => VrrpView.Details(item, one))));
+            return ExitCode.Ok;
+        });
+        return command;
+    }
+
+    private static Command Order(string what, string description)
+    {
+        var control = Control();
+        var router = new Argument<string>("router") { Description = "Which one" };
+        var command = new Command(what, description) { router, control };
+        command.SetAction(parsed =>
+        {
+            var call = CommandRoot.InvocationOf(parsed);
+            var request = new VrrpRequest { Do = what, Router = parsed.GetValue(router)! };
+            if (Speak(call, parsed.GetValue(control)!, request, out var code) is not { } line)
+            {
+                return code;
+            }
+
+            var answer = JsonSerializer.Deserialize(line, VrrpJson.Default.VrrpAnswer)!;
+            return answer.Ok ? ExitCode.Ok : call.Fail(ExitCode.Refused, answer.Error);
+        });
+        return command;
+    }
+
+    private static VrrpReply? Ask(Invocation call, string control, out int code) =>
+        Speak(call, control, new VrrpRequest { Do = "show" }, out code) is { } line
+            ? JsonSerializer.Deserialize(line, VrrpJson.Default.VrrpReply)
+            : null;
+
+    private static string? Speak(Invocation call, string control, VrrpRequest request, out int code)
+    {
+        code = ExitCode.Ok;
+        try
+        {
+            using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+            socket.ReceiveTimeout = (int)(call.Timeout ?? TimeSpan.FromSeconds(10)).TotalMilliseconds;
+            socket.Connect(new UnixDomainSocketEndPoint(control));
+            using var stream = new NetworkStream(socket);
+            using var writer = new StreamWriter(stream) { AutoFlush = true, NewLine = "\n" };
+            using var reader = new StreamReader(stream);
+            writer.WriteLine(JsonSerializer.Serialize(request, VrrpJson.Default.VrrpRequest));
+            if (reader.ReadLine() is { } line)
+            {
+                return line;
+            }
+
+            code = call.Fail(ExitCode.ConnectionLost, $"the process behind {control} ended the connection");
+        }
+        catch (Exception e) when (e is SocketException or IOException or ArgumentException)
+        {
+            code = call.Fail(
+                ExitCode.Unreachable, $"no virtual routers answer at {control} ({e.Message}); start them with: ha vrrp run FILE");
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,151 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.Json;
+using Ha.Api;
+using Ha.Resources.Agents.Vip;
+using Ha.Vrrp.Capture;
+
+namespace Ha.Cli.Commands.VirtualRouters;
+
+/// <summary>Commands that tell what happens on a link: who speaks VRRP, and who has which address.</summary>
+internal static class WatchCommands
+{
+    private const string RouterFilter =
+        "ip proto 112 or ip6 proto 112 or ip proto 51 or (vlan and (ip proto 112 or ip6 proto 112 or ip proto 51))";
+
+    private const string AddressFilter = "arp or icmp6 or (vlan and (arp or icmp6))";
+
+    private delegate IEnumerable<Sighting> Reader(ReadOnlySpan<byte> frame, LinkType link, TimeSpan now);
+
+    /// <summary>`ha vrrp watch`.</summary>
+    public static Command Routers()
+    {
+        var (device, file) = Sources();
+        var command = new Command("watch", "Who speaks VRRP on a link, who is active, and who fights whom") { device, file };
+        command.SetAction((parsed, cancel) =>
+        {
+            var sightings = new RouterSightings();
+            return Watch(
+                CommandRoot.InvocationOf(parsed), parsed.GetValue(device), parsed.GetValue(file), RouterFilter,
+                sightings.Take, sightings.Look, cancel);
+        });
+        return command;
+    }
+
+    /// <summary>`ha arp watch`.</summary>
+    public static Command Addresses()
+    {
+        var (device, file) = Sources();
+        var address = new Argument<string?>("address")
+        {
+            Description = "Only this address; also tells when it is asked for and nobody answers",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var watch = new Command("watch", "Which card has which address on a link, and who fights for one")
+        {
+            device, address, file,
+        };
+        watch.SetAction((parsed, cancel) =>
+        {
+            var call = CommandRoot.InvocationOf(parsed);
+            VrrpAddress? only = null;
+            if (parsed.GetValue(address) is { } text)
+            {
+                if (!VrrpAddress.TryParse(text, out var given))
+                {
+                    return Task.FromResult(call.Fail(
+                        ExitCode.Usage, $"'{UserText.Printable(text)}' is no address; write one such as 10.0.0.100"));
+                }
+
+                only = given;
+            }
+
+            var sightings = new AddressSightings(only);
+            return Watch(
+                call, parsed.GetValue(device), parsed.GetValue(file), AddressFilter, sightings.Take, sightings.Look,
+                cancel);
+        });
+        return new Command("arp", "Addresses on a link, as ARP and neighbour discovery show them") { watch };
+    }
+
+    private static (Argument<string?> Device, Option<string?> File) Sources() => (
+        new Argument<string?>("interface") { Description = "Where to listen", Arity = ArgumentArity.ZeroOrOne },
+        new Option<string?>("--read") { Description = "Read a capture in place of an interface" });
+
+    private static async Task<int> Watch(
+        Invocation call, string? device, string? file, string filter, Reader take, Func<TimeSpan, List<Sighting>> look,
+        CancellationToken cancel)
+    {
+        if (device is null == file is null)
+        {
+            return call.Fail(ExitCode.Usage, "name an interface (ip -br link lists them), or a capture by --read FILE");
+        }
+
+        string error;
+        using var source = file is null
+            ? CaptureSource.Listen(device!, filter, out error) : CaptureSource.Read(file, filter, out error);
+        if (source is null)
+        {
+            return call.Fail(file is null ? ExitCode.Unreachable : ExitCode.BadData, error);
+        }
+
+        if (file is null && !call.Quiet)
+        {
+            call.Error.WriteLine($"listening on {device}; Ctrl-C ends it");
+        }
+
+        // Whoever waits for a frame has a thread of its own.
+        await Task.Factory.StartNew(
+            () => Read(call, source, take, look, cancel), CancellationToken.None, TaskCreationOptions.LongRunning,
+            TaskScheduler.Default).ConfigureAwait(false);
+        return ExitCode.Ok;
+    }
+
+    private static void Read(
+        Invocation call, CaptureSource source, Reader take, Func<TimeSpan, List<Sighting>> look,
+        CancellationToken cancel)
+    {
+        while (!cancel.IsCancellationRequested)
+        {
+            switch (source.Next(out var frame))
+            {
+                case CaptureStep.Frame:
+                    Tell(call, take(frame, source.Link, source.At));
+                    break;
+                case CaptureStep.Quiet:
+                    Tell(call, look(TimeProvider.System.GetUtcNow() - DateTimeOffset.UnixEpoch));
+                    break;
+                default:
+                    return;
+            }
+        }
+    }
+
+    private static void Tell(Invocation call, IEnumerable<Sighting> sightings)
+    {
+        foreach (var sighting in sightings)
+        {
+            var at = DateTimeOffset.UnixEpoch + sighting.At;
+            call.Out.WriteLine(call.Json ? Json(sighting, at)
+                : string.Create(CultureInfo.InvariantCulture, $"{at.ToLocalTime():HH:mm:ss.fff}  {sighting.Text}"));
+        }
+    }
+
+    private static string Json(Sighting sighting, DateTimeOffset at)
+    {
+        using var line = new MemoryStream();
+        using (var json = new Utf8JsonWriter(line))
+        {
+            json.WriteStartObject();
+            json.WriteString("schema", "ha/sighting/1");
+            json.WriteString("at", at);
+            json.WriteString("kind", sighting.Kind);
+            json.WriteString("subject", sighting.Subject);
+            json.WriteString("by", sighting.By);
+            json.WriteString("text", sighting.Text);
+            json.WriteEndObject();
+        }
+
+        return System.Text.Encoding.UTF8.GetString(line.ToArray());
+    }
+}

@@ -1,0 +1,166 @@
+using System.Text;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents.BuiltIn;
+
+namespace Ha.Cli.CrmTools;
+
+/// <summary>The helper commands that agents call, under Pacemaker's names: links to `ha`, which looks at the name that
+/// it was called by. They ask the node on this host, and change things as everybody does: through the log.</summary>
+internal static class AgentTools
+{
+    /// <summary>How long the node may take; an agent's own time is running.</summary>
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(25);
+
+    /// <summary>How often a change of the configuration is worked out anew when somebody else's came first.</summary>
+    public const int MostTries = 5;
+
+    private static readonly Dictionary<string, Tool> s_tools = new(StringComparer.Ordinal)
+    {
+        ["crm_attribute"] = new Tool(AttributeTools.Options, AttributeTools.Attribute),
+        ["crm_master"] = new Tool(AttributeTools.Options, AttributeTools.Promotion),
+        ["crm_standby"] = new Tool(AttributeTools.Options, AttributeTools.Standby),
+        ["crm_failcount"] = new Tool(AttributeTools.Options, AttributeTools.FailCount),
+        ["attrd_updater"] = new Tool(AttributeTools.UpdaterOptions, AttributeTools.Updater),
+        ["crm_node"] = new Tool(ClusterTools.NodeOptions, ClusterTools.Node),
+        ["crm_resource"] = new Tool(ClusterTools.ResourceOptions, ClusterTools.Resource),
+        ["crm_mon"] = new Tool(ClusterTools.MonitorOptions, ClusterTools.Monitor),
+        ["crm_simulate"] = new Tool(SituationTools.SimulateOptions, SituationTools.Simulate),
+        ["crm_ticket"] = new Tool(TicketTools.Options, TicketTools.Decide),
+        ["crmadmin"] = new Tool(SituationTools.AdminOptions, SituationTools.Admin),
+        ["cibadmin"] = new Tool(CibAdmin.Options, CibAdmin.Decide),
+        ["stonith_admin"] = new Tool(FencingTools.Options, FencingTools.Decide),
+        ["crm_diff"] = new Tool(CibPatch.Options, CibPatch.Diff),
+        ["pacemakerd"] = new Tool(ClusterTools.DaemonOptions, ClusterTools.Daemon),
+    };
+
+    /// <summary>Their names.</summary>
+    public static IReadOnlyCollection<string> Names => s_tools.Keys;
+
+    /// <summary>What a command understands, and what it does.</summary>
+    public static (IReadOnlyList<ToolOption> Options, Func<ToolOptions, ToolScene, ToolStep> Decide) Find(
+        string name) => (s_tools[name].Options, s_tools[name].Decide);
+
+    /// <summary>The helper command that this program was called as; null when it was called as itself.</summary>
+    public static string? Called()
+    {
+        // The first text of the command line is the link; .NET's own list has the program's file instead.
+        var line = File.ReadAllBytes("/proc/self/cmdline").AsSpan();
+        var end = line.IndexOf((byte)0);
+        var name = Path.GetFileName(Encoding.UTF8.GetString(end < 0 ? line : line[..end]));
+        return s_tools.ContainsKey(name) ? name : null;
+    }
+
+    /// <summary>Runs one.</summary>
+    public static async Task<int> Run(
+        string name, string[] words, Func<AgentCatalog> agents, TextWriter output, TextWriter error)
+    {
+        var tool = s_tools[name];
+        if (!ToolOptions.TryParse(words, tool.Options, out var options, out var mistake))
+        {
+            await error.WriteLineAsync($"{name}: {mistake}").ConfigureAwait(false);
+            return ExitCode.Usage;
+        }
+
+        var (given, file, trouble) = ToolFiles.Read(name, options);
+        if (trouble is not null)
+        {
+            return await End(name, trouble, output, error).ConfigureAwait(false);
+        }
+
+        if (file is not null || name is "pacemakerd" or "crm_diff")
+        {
+            // These are the same wherever they run, and need no node.
+            var scene = file ?? new ToolScene(Cib.Empty, "", HasQuorum: false, null);
+            var step = tool.Decide(options, scene with { Given = given, Now = Now() });
+            return await End(name, ToolFiles.Write(step), output, error).ConfigureAwait(false);
+        }
+
+        using var client = new NodeClient(
+            Environment.GetEnvironmentVariable("HA_SOCKET") ?? CommandRoot.DefaultSocket, s_timeout);
+        return await Ask(name, options, given, agents, client, output, error).ConfigureAwait(false);
+    }
+
+    private static async Task<int> Ask(
+        string name, ToolOptions options, ValueList<string>? given, Func<AgentCatalog> agents, NodeClient client,
+        TextWriter output, TextWriter error)
+    {
+        for (var tries = 1; ; tries++)
+        {
+            var (state, cib, trouble) = await client.ReadCib(default).ConfigureAwait(false);
+            if (state is null || cib is null)
+            {
+                await error.WriteLineAsync($"{name}: {trouble!.Text}").ConfigureAwait(false);
+                return trouble.Code;
+            }
+
+            var scene = new ToolScene(
+                cib, state.Node, state.Active || state.Quorate,
+                Environment.GetEnvironmentVariable("OCF_RESOURCE_INSTANCE"))
+            {
+                Agents = agents,
+                Now = Now(),
+                Given = given,
+            };
+            var step = s_tools[name].Decide(options, scene);
+            if (step is ToolStep.Fencing fencing)
+            {
+                step = await ToolFencing.Carry(client, fencing, FencingTools.Seconds(options["timeout"]))
+                    .ConfigureAwait(false);
+            }
+
+            if (step is ToolStep.Dampen dampen)
+            {
+                // This program ends: nobody would be there to wait.
+                step = new ToolStep.Change(new CibChange.SetAttribute(
+                    dampen.Node, dampen.Name, dampen.Value, IsPermanent: false, "an agent"));
+            }
+
+            if (step is not ToolStep.Change { Wanted: var wanted })
+            {
+                return await End(name, step, output, error).ConfigureAwait(false);
+            }
+
+            var sent = await client.Post(
+                "v1/change", CibCodec.Encode(wanted), ReplyJson.Default.ChangeReply, default).ConfigureAwait(false);
+            if (sent.Value is { Outcome: "fail" } moved && IsOvertaken(wanted, moved.Revision) && tries < MostTries)
+            {
+                continue;
+            }
+
+            step = (sent.Value, sent.Error) switch
+            {
+                (null, var refused) => new ToolStep.Fail(refused!.Code, refused.Text),
+                ({ Outcome: "ok" }, _) => new ToolStep.Say(""),
+                ({ Outcome: "fail" } failed, _) => new ToolStep.Fail(ExitCode.Failed, failed.Text),
+                (var unknown, _) => new ToolStep.Fail(ExitCode.TimedOut, unknown.Text),
+            };
+            return await End(name, step, output, error).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>True where somebody else's configuration came first: what was wanted is to be worked out anew.
+    /// </summary>
+    public static bool IsOvertaken(CibChange wanted, long revision) =>
+        wanted is CibChange.SetConfiguration { ExpectedRevision: { } seen } && seen != revision;
+
+    private static long Now() => TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
+
+    private static async Task<int> End(string name, ToolStep step, TextWriter output, TextWriter error)
+    {
+        switch (step)
+        {
+            case ToolStep.Fail fail:
+                await error.WriteLineAsync($"{name}: {fail.Text}").ConfigureAwait(false);
+                return fail.ExitCode;
+            case ToolStep.Say { Text.Length: > 0 } say:
+                await output.WriteLineAsync(say.Text).ConfigureAwait(false);
+                return say.Code;
+            default:
+                return ExitCode.Ok;
+        }
+    }
+
+    private sealed record Tool(IReadOnlyList<ToolOption> Options, Func<ToolOptions, ToolScene, ToolStep> Decide);
+}

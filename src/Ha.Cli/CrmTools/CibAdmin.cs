@@ -1,0 +1,252 @@
+using System.Xml.Linq;
+using System.Xml.XPath;
+using Ha.Api;
+using Ha.Hocon;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Xml;
+using Ha.InformationBase.Xml.Import;
+using static Ha.Cli.CrmTools.OptionValue;
+
+namespace Ha.Cli.CrmTools;
+
+/// <summary>cibadmin: looks at the information base as Pacemaker's XML, and edits it. What is edited becomes a change
+/// of the configuration such as `ha apply` makes. Pure. Source: cibadmin(8), and the forms in which DRBD's handler and
+/// agents call it.</summary>
+internal static class CibAdmin
+{
+    private const string Schema = "Call failed: Update does not conform to the configured schema";
+
+    private const string UnknownElement = "HA4015";
+
+    private static readonly string[] s_verbs =
+        ["query", "create", "modify", "replace", "delete", "delete-all", "patch", "bump", "upgrade", "erase"];
+
+    // What stands beside the configuration here is not changed through it.
+    private static readonly string[] s_closed = ["nodes", "alerts", "acls"];
+
+    private static readonly string[] s_asWhole =
+        ["crm_config", "rsc_defaults", "op_defaults", "fencing-topology", "tags"];
+
+    /// <summary>Its options.</summary>
+    public static readonly IReadOnlyList<ToolOption> Options =
+    [
+        new("query", 'Q', None), new("create", 'C', None), new("modify", 'M', None), new("replace", 'R', None),
+        new("delete", 'D', None), new("delete-all", 'd', None), new("patch", 'P', None), new("bump", 'B', None),
+        new("upgrade", 'u', None), new("erase", 'E', None), new("allow-create", 'c', None),
+        new("xml-text", 'X', Required), new("xml-file", 'x', Required), new("xml-pipe", 'p', None),
+        new("xpath", 'A', Required), new("scope", 'o', Required), new("node-path", 'e', None), new("local", 'l', None),
+        new("timeout", 't', Required), new("verbose", 'V', None), new("no-children", 'n', None), new("force", 'f', None),
+        new("sync-call", 's', None),
+    ];
+
+    /// <summary>The answer, or what is to be changed.</summary>
+    public static ToolStep Decide(ToolOptions options, ToolScene scene)
+    {
+        var text = scene.FileText ?? CibXmlWriter.Write(scene.Cib, CibDialect.Pacemaker21);
+        switch (options.LastOf(s_verbs))
+        {
+            case "query":
+                return CibQuery.Ask(options, text);
+            case "bump" or "upgrade":
+                return new ToolStep.Say("");
+            case "erase":
+                return new ToolStep.Fail(ExitCode.Refused, "the whole configuration is changed with ha apply");
+            case null:
+                return new ToolStep.Fail(ExitCode.Unknown, "it is not said what to do: -Q, -C, -M, -R, -D or -P");
+            case "delete-all" when !options.Has("force"):
+                return new ToolStep.Fail(
+                    ExitCode.Refused, "The supplied command is considered dangerous: it takes out all that fits; add --force");
+        }
+
+        if (!CibEdit.TryRead(text, out var before, out var mistake))
+        {
+            return new ToolStep.Fail(ExitCode.BadConfiguration, $"CIB_file: {mistake}");
+        }
+
+        var after = new XDocument(new XElement(before!)).Root!;
+        return Edit(options, scene, after) ?? Finish(scene, before!, after);
+    }
+
+    // Null when it was edited.
+    private static ToolStep.Fail? Edit(ToolOptions options, ToolScene scene, XElement cib)
+    {
+        XElement? given = null;
+        if ((options["xml-text"] ?? scene.Given?.FirstOrDefault()) is { } fragment)
+        {
+            if (!CibEdit.TryRead(fragment, out given, out var mistake))
+            {
+                return new ToolStep.Fail(ExitCode.BadConfiguration, $"Couldn't parse the XML that was given: {mistake}");
+            }
+        }
+
+        var verb = options.LastOf(s_verbs);
+        if (options["xpath"] is { } path)
+        {
+            return ByPath(verb, path, given, cib);
+        }
+
+        if (given is null)
+        {
+            return new ToolStep.Fail(ExitCode.Incomplete, "Call failed: Invalid argument: give XML with -X, -x or -p");
+        }
+
+        if (verb == "patch")
+        {
+            return CibPatch.Apply(cib, given);
+        }
+
+        if (CibEdit.Section(cib, options["scope"]) is not { } section)
+        {
+            return new ToolStep.Fail(ExitCode.BadConfiguration, $"{Schema}: there is no section '{options["scope"]}'");
+        }
+
+        switch (verb)
+        {
+            case "create":
+                return CibEdit.Create(section, given);
+            case "modify":
+                return CibEdit.Modify(section, given, options.Has("allow-create"));
+            case "replace":
+                return CibEdit.Replace(section, given);
+            default:
+                CibEdit.Delete(section, given);
+                return null;
+        }
+    }
+
+    private static ToolStep.Fail? ByPath(string? verb, string path, XElement? given, XElement cib)
+    {
+        List<XElement> found;
+        try
+        {
+            found = CibEdit.Find(cib, path, CibQuery.MostSteps);
+        }
+        catch (XPathException e)
+        {
+            return new ToolStep.Fail(ExitCode.Usage, $"this XPath expression cannot be answered: {e.Message}");
+        }
+
+        switch (verb)
+        {
+            case "delete" or "delete-all":
+                foreach (var element in verb == "delete" ? found.Take(1) : found)
+                {
+                    element.Remove();
+                }
+
+                return null;
+            case var _ when given is null:
+                return new ToolStep.Fail(ExitCode.Incomplete, "Call failed: Invalid argument: give XML with -X, -x or -p");
+            case var _ when found.Count == 0:
+                return new ToolStep.Fail(ExitCode.NoSuchObject, "Call failed: No such device or address: nothing is found");
+            case "create":
+                return CibEdit.Create(found[0], given);
+            case "modify":
+                CibEdit.Merge(found[0], given);
+                return null;
+            default:
+                found[0].ReplaceWith(given);
+                return null;
+        }
+    }
+
+    private static ToolStep Finish(ToolScene scene, XElement before, XElement after)
+    {
+        // Sections that were made to look into, and stayed empty, are no change.
+        after.Element("configuration")?.Elements().Where(one => !one.HasElements
+            && before.Element("configuration")?.Element(one.Name) is null).Remove();
+        if (XNode.DeepEquals(before.Element("configuration"), after.Element("configuration")))
+        {
+            return new ToolStep.Say("");
+        }
+
+        if (scene.FileText is null && TouchesLive(before, after))
+        {
+            return new ToolStep.Fail(
+                ExitCode.Refused, "sets whose id begins with live- are what commands set: use crm_resource --meta or crm_attribute");
+        }
+
+        if (s_closed.FirstOrDefault(name => !IsSame(before, after, name)) is { } closed && scene.FileText is null)
+        {
+            return new ToolStep.Fail(ExitCode.Refused, $"{closed} are changed with ha apply, and attributes of nodes with crm_attribute");
+        }
+
+        var (edited, mistake) = Read(before, after);
+        if (edited is null)
+        {
+            return new ToolStep.Fail(ExitCode.BadConfiguration, $"{Schema}: {mistake}");
+        }
+
+        var (next, problem) = EditedConfiguration.Of(
+            scene.Cib.Configuration, edited.Configuration, (section, id) => PlaceOf(before, after, section, id));
+        if (next is not null && scene.FileText is null)
+        {
+            problem = ClusterFileReader.ReadText(
+                ClusterFileWriter.Write(next), agents: scene.Agents().FileRules).Diagnostics
+                .FirstOrDefault(one => one.Severity == Severity.Error)?.Message ?? "";
+        }
+
+        return problem.Length > 0 ? new ToolStep.Fail(ExitCode.BadConfiguration, $"{Schema}: {problem}")
+            : scene.FileText is null
+            ? new ToolStep.Change(new CibChange.SetConfiguration(
+                next!, scene.Cib.SourceText, scene.Cib.Revision, EditedConfiguration.Source))
+            : new ToolStep.Rewrite(Counted(after).ToString() + "\n");
+    }
+
+    // An element that is not known is a mistake of whoever adds it; in a file that has some already they may stay.
+    private static (Cib? Cib, string Mistake) Read(XElement before, XElement after)
+    {
+        var (old, now) = (new DiagnosticList(), new DiagnosticList());
+        var edited = CibXmlReader.Read(after.ToString(), EditedConfiguration.Source, now);
+        var unknown = now.Items.Where(one => one.Code == UnknownElement).Select(one => one.Message).ToList();
+        if (unknown.Count > 0)
+        {
+            _ = CibXmlReader.Read(before.ToString(), EditedConfiguration.Source, old);
+            unknown.RemoveAll(message => old.Items.Any(one => one.Message == message));
+        }
+
+        var mistake = now.Items.FirstOrDefault(one => one.Severity == Severity.Error)?.Message
+            ?? unknown.FirstOrDefault() ?? "";
+        return (mistake.Length > 0 ? null : edited, mistake);
+    }
+
+    // As Pacemaker counts changes of a file.
+    private static XElement Counted(XElement cib)
+    {
+        cib.SetAttributeValue("epoch", (long.TryParse(cib.Attribute("epoch")?.Value, out var epoch) ? epoch : 0) + 1);
+        cib.SetAttributeValue("num_updates", "0");
+        return cib;
+    }
+
+    private static int? PlaceOf(XElement before, XElement after, string section, string id)
+    {
+        if (s_asWhole.Contains(section))
+        {
+            return IsSame(before, after, section) ? 0 : null;
+        }
+
+        var old = before.Element("configuration")?.Element(section)?.Elements().ToList() ?? [];
+        var place = old.FindIndex(one => one.Attribute("id")?.Value == id);
+        var now = after.Element("configuration")?.Element(section)?.Elements()
+            .FirstOrDefault(one => one.Attribute("id")?.Value == id);
+        return place >= 0 && now is not null && XNode.DeepEquals(old[place], now) ? place : null;
+    }
+
+    private static bool IsSame(XElement before, XElement after, string section) => XNode.DeepEquals(
+        before.Element("configuration")?.Element(section), after.Element("configuration")?.Element(section));
+
+    // What commands set is kept beside the configuration, whatever a new one says.
+    private static bool TouchesLive(XElement before, XElement after)
+    {
+        var (old, now) = (LiveOf(before), LiveOf(after));
+        var owners = after.Descendants().Select(one => one.Attribute("id")?.Value).ToHashSet(StringComparer.Ordinal);
+        return now.Any(one => !old.Any(other => XNode.DeepEquals(one, other)))
+            || old.Any(one => owners.Contains(one.Parent?.Attribute("id")?.Value)
+                && !now.Any(other => XNode.DeepEquals(one, other)));
+    }
+
+    private static List<XElement> LiveOf(XElement cib) => [.. (cib.Element("configuration")?.Descendants() ?? [])
+        .Where(one => one.Name.LocalName is "meta_attributes" or "cluster_property_set"
+            && one.Attribute("id")?.Value.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal) == true)];
+}

@@ -1,0 +1,189 @@
+using System.Globalization;
+using System.Xml.Linq;
+using System.Xml.XPath;
+using Ha.Api;
+using static Ha.Cli.CrmTools.OptionValue;
+
+namespace Ha.Cli.CrmTools;
+
+/// <summary>The difference between two documents, as crm_diff writes it and cibadmin --patch takes it: DRBD's handler
+/// changes a copy, and sends what it changed, which holds only where nothing else changed meanwhile. Source: the format
+/// that Pacemaker 2.1 writes ("diff", format 2).</summary>
+internal static class CibPatch
+{
+    private static readonly string[] s_version = ["admin_epoch", "epoch", "num_updates"];
+
+    /// <summary>Options of crm_diff.</summary>
+    public static readonly IReadOnlyList<ToolOption> Options =
+    [
+        new("original", 'o', Required), new("new", 'n', Required), new("original-string", 'O', Required),
+        new("new-string", 'N', Required), new("patch", 'p', Required), new("cib", 'c', None),
+        new("no-version", 'u', None), new("verbose", 'V', None),
+    ];
+
+    /// <summary>crm_diff: what two files differ in, or one with a difference carried out.</summary>
+    public static ToolStep Diff(ToolOptions options, ToolScene scene)
+    {
+        if (scene.Given is not { Count: 2 } given)
+        {
+            return new ToolStep.Fail(ExitCode.Usage, "name two files: --original and --new, or --original and --patch");
+        }
+
+        if (!CibEdit.TryRead(given[0], out var before, out var mistake)
+            || !CibEdit.TryRead(given[1], out var after, out mistake))
+        {
+            return new ToolStep.Fail(ExitCode.BadConfiguration, $"this is no XML: {mistake}");
+        }
+
+        if (options.Has("patch"))
+        {
+            var root = new XDocument(before).Root!;
+            return Apply(root, after!) is { } refusal ? refusal : new ToolStep.Say(root.ToString());
+        }
+
+        return Between(before!, after!) is { } patch
+            ? new ToolStep.Say(patch.ToString()) { Code = ExitCode.Failed }
+            : new ToolStep.Say("");
+    }
+
+    /// <summary>What differs, as an element; null for nothing.</summary>
+    public static XElement? Between(XElement before, XElement after)
+    {
+        var changes = new List<XElement>();
+        Compare(before, after, $"/{before.Name}", changes);
+        return changes.Count == 0 ? null : new XElement(
+            "diff", new XAttribute("format", "2"),
+            new XElement("version", VersionOf("source", before), VersionOf("target", after)), changes);
+    }
+
+    /// <summary>Carries a difference out.</summary>
+    /// <returns>Null, or why not: another version than the one that was compared, above all.</returns>
+    public static ToolStep.Fail? Apply(XElement cib, XElement patch)
+    {
+        if (patch.Name != "diff" || patch.Attribute("format")?.Value != "2")
+        {
+            return new ToolStep.Fail(ExitCode.BadConfiguration, "Call failed: this is no difference as crm_diff writes it");
+        }
+
+        if (patch.Element("version")?.Element("source") is { } source && s_version.Any(name =>
+            source.Attribute(name) is { } number && number.Value != (cib.Attribute(name)?.Value ?? "0")))
+        {
+            return new ToolStep.Fail(
+                ExitCode.RevisionMoved, "Call failed: Update was older than existing configuration: look again, and compare anew");
+        }
+
+        foreach (var change in patch.Elements("change"))
+        {
+            if (!Change(cib, change))
+            {
+                return new ToolStep.Fail(
+                    ExitCode.BadConfiguration,
+                    $"Call failed: Application of an update diff failed: {change.Attribute("path")?.Value}");
+            }
+        }
+
+        return null;
+    }
+
+    private static XElement VersionOf(string name, XElement cib) => new(
+        name, s_version.Select(part => new XAttribute(part, cib.Attribute(part)?.Value ?? "0")));
+
+    private static void Compare(XElement before, XElement after, string path, List<XElement> changes)
+    {
+        changes.AddRange(before.Elements().Where(child => CibEdit.Same(after.Elements(), child) is null)
+            .Select(child => new XElement(
+                "change", new XAttribute("operation", "delete"), new XAttribute("path", path + CibEdit.StepTo(child)))));
+        if (AttributesOf(before, after) is { Count: > 0 } attributes)
+        {
+            changes.Add(new XElement(
+                "change", new XAttribute("operation", "modify"), new XAttribute("path", path),
+                new XElement("change-list", attributes),
+                new XElement("change-result", new XElement(after.Name, after.Attributes()))));
+        }
+
+        foreach (var (position, child) in after.Elements().Index())
+        {
+            if (CibEdit.Same(before.Elements(), child) is { } old)
+            {
+                Compare(old, child, path + CibEdit.StepTo(child), changes);
+            }
+            else
+            {
+                changes.Add(new XElement(
+                    "change", new XAttribute("operation", "create"), new XAttribute("path", path),
+                    new XAttribute("position", position), child));
+            }
+        }
+    }
+
+    private static List<XElement> AttributesOf(XElement before, XElement after) =>
+    [
+        .. before.Attributes().Where(one => after.Attribute(one.Name) is null).Select(one => new XElement(
+            "change-attr", new XAttribute("name", one.Name.LocalName), new XAttribute("operation", "unset"))),
+        .. after.Attributes().Where(one => before.Attribute(one.Name)?.Value != one.Value).Select(one => new XElement(
+            "change-attr", new XAttribute("name", one.Name.LocalName), new XAttribute("operation", "set"),
+            new XAttribute("value", one.Value))),
+    ];
+
+    private static bool Change(XElement cib, XElement change)
+    {
+        if (change.Attribute("path")?.Value is not { Length: > 0 } path || Step(cib, path) is not { } target)
+        {
+            return false;
+        }
+
+        switch (change.Attribute("operation")?.Value)
+        {
+            case "delete" when target.Parent is not null:
+                target.Remove();
+                return true;
+            case "create" when change.Elements().FirstOrDefault() is { } made:
+                Insert(target, made, change);
+                return true;
+            case "move" when target.Parent is { } parent:
+                target.Remove();
+                Insert(parent, target, change);
+                return true;
+            case "modify":
+                foreach (var attribute in change.Elements("change-list").Elements("change-attr"))
+                {
+                    if (attribute.Attribute("name")?.Value is { Length: > 0 } name)
+                    {
+                        target.SetAttributeValue(
+                            name, attribute.Attribute("operation")?.Value == "unset"
+                                ? null : attribute.Attribute("value")?.Value ?? "");
+                    }
+                }
+
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    private static void Insert(XElement parent, XElement child, XElement change)
+    {
+        var isThere = int.TryParse(
+            change.Attribute("position")?.Value, NumberStyles.None, CultureInfo.InvariantCulture, out var position);
+        if (isThere && parent.Elements().ElementAtOrDefault(position) is { } next)
+        {
+            next.AddBeforeSelf(child);
+        }
+        else
+        {
+            parent.Add(child);
+        }
+    }
+
+    private static XElement? Step(XElement cib, string path)
+    {
+        try
+        {
+            return CibEdit.Find(cib, path, CibQuery.MostSteps).FirstOrDefault();
+        }
+        catch (XPathException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,226 @@
+using Ha.Api;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Xml;
+using static Ha.Cli.CrmTools.OptionValue;
+
+namespace Ha.Cli.CrmTools;
+
+/// <summary>Helper commands about nodes and resources: crm_node, crm_resource, crm_mon, pacemakerd. Pure. Sources:
+/// their manual pages, and the forms in which agents call them.</summary>
+internal static class ClusterTools
+{
+    private const int FailedPromoted = 9;
+
+    /// <summary>Options of crm_node.</summary>
+    public static readonly IReadOnlyList<ToolOption> NodeOptions =
+    [
+        new("name", 'n', None), new("list", 'l', None), new("partition", 'p', None), new("quorum", 'q', None),
+        new("cluster-id", 'i', None), new("name-for-id", 'N', Required), new("verbose", 'V', None),
+    ];
+
+    /// <summary>Options of crm_resource.</summary>
+    public static readonly IReadOnlyList<ToolOption> ResourceOptions =
+    [
+        new("resource", 'r', Required), new("get-parameter", 'g', Required), new("set-parameter", 'p', Required),
+        new("delete-parameter", 'd', Required), new("parameter-value", 'v', Required), new("meta", 'm', None),
+        new("utilization", 'z', None), new("locate", 'W', None), new("list-raw", 'l', None), new("cleanup", 'C', None),
+        new("refresh", 'R', None), new("ban", 'B', None), new("node", 'N', Required), new("host-uname", 'H', Required),
+        new("quiet", 'Q', None), new("force", 'f', None), new("verbose", 'V', None), new("lifetime", 'u', Required),
+        new("list-operations", 'O', None), new("list-all-operations", 'o', None), new("fail", 'F', None),
+    ];
+
+    /// <summary>Options of crm_mon.</summary>
+    public static readonly IReadOnlyList<ToolOption> MonitorOptions =
+    [
+        new("one-shot", '1', None), new("as-xml", 'X', None), new("output-as", ' ', Required), new("inactive", 'r', None),
+        new("group-by-node", 'n', None), new("show-node-attributes", 'A', None), new("failcounts", 'f', None),
+        new("operations", 'o', None), new("disable-ncurses", 'N', None), new("verbose", 'V', None),
+        new("daemonize", 'd', None), new("pid-file", 'p', Required), new("interval", 'i', Required),
+        new("as-html", 'h', Required), new("output-to", ' ', Required), new("show-detail", 'R', None),
+        new("tickets", 'c', None),
+    ];
+
+    /// <summary>Options of pacemakerd.</summary>
+    public static readonly IReadOnlyList<ToolOption> DaemonOptions =
+    [
+        new("version", '$', None), new("features", 'F', None),
+    ];
+
+    /// <summary>crm_node.</summary>
+    public static ToolStep Node(ToolOptions options, ToolScene scene)
+    {
+        var asked = options.LastOf("list", "partition", "quorum", "name", "cluster-id", "name-for-id");
+        switch (asked)
+        {
+            case "list":
+                return new ToolStep.Say(string.Join('\n', scene.Cib.Configuration.Nodes
+                    .Where(node => node.Kind == NodeKind.Member)
+                    .Select(node => $"{node.Id} {node.Name} {(IsMember(scene.Cib, node.Name) ? "member" : "lost")}")));
+            case "partition":
+                return new ToolStep.Say(string.Join(' ', scene.Cib.Configuration.Nodes
+                    .Select(node => node.Name).Where(name => IsMember(scene.Cib, name))));
+            case "quorum":
+                return new ToolStep.Say(scene.HasQuorum ? "1" : "0");
+        }
+
+        var found = asked is "name-for-id"
+            ? scene.Cib.Configuration.Nodes.FirstOrDefault(node => node.Id == options["name-for-id"])
+            : scene.Cib.Configuration.Nodes.FirstOrDefault(node => node.Name == scene.Node);
+        return (asked, found) switch
+        {
+            ("cluster-id", { } node) => new ToolStep.Say(node.Id),
+            ("cluster-id", null) => new ToolStep.Fail(ExitCode.NoSuchObject, $"{scene.Node} has no id"),
+            ("name-for-id", { } node) => new ToolStep.Say(node.Name),
+            ("name-for-id", null) => new ToolStep.Fail(ExitCode.NoSuchObject, "there is no node with this id"),
+            _ => new ToolStep.Say(scene.Node),
+        };
+    }
+
+    /// <summary>crm_resource, as far as agents call it.</summary>
+    public static ToolStep Resource(ToolOptions options, ToolScene scene)
+    {
+        if (options.Has("list-raw"))
+        {
+            return new ToolStep.Say(string.Join('\n', scene.Cib.Configuration.Resources.SelectMany(Primitives)
+                .Select(primitive => primitive.Id)));
+        }
+
+        var id = options["resource"];
+        var node = options["node"] ?? options["host-uname"];
+        if (options.Has("cleanup") || options.Has("refresh"))
+        {
+            return new ToolStep.Change(new CibChange.Cleanup(id, node, "crm_resource"));
+        }
+
+        if (options.Has("list-operations") || options.Has("list-all-operations"))
+        {
+            return SituationTools.Operations(scene, id, node, isAll: options.Has("list-all-operations"));
+        }
+
+        if (options.Has("fail"))
+        {
+            return new ToolStep.Fail(ExitCode.Unknown, "a failure is what a monitor finds here: the next one looks");
+        }
+
+        var found = scene.Cib.Configuration.Resources.SelectMany(ResourceTree.Of).FirstOrDefault(one => one.Id == id);
+        if (found is null)
+        {
+            return new ToolStep.Fail(ExitCode.NoSuchObject, id is null ? "--resource is missing" : $"there is no resource {id}");
+        }
+
+        if (options["get-parameter"] is { } name)
+        {
+            return Parameter(options, scene, found, name);
+        }
+
+        if (options["set-parameter"] is { } set)
+        {
+            if (options.Has("utilization"))
+            {
+                return options["parameter-value"] == found.Utilization.Winner(set)
+                    ? new ToolStep.Say("")
+                    : new ToolStep.Fail(
+                        ExitCode.Unknown,
+                        $"what {found.Id} needs stands in the cluster file here: utilization {{ {set} = {options["parameter-value"]} }}");
+            }
+
+            return !options.Has("meta") || options["parameter-value"] is not { } value
+                ? new ToolStep.Fail(ExitCode.Unknown, "parameters stand in the cluster file here; --meta attributes can be set")
+                : new ToolStep.Change(new CibChange.SetMeta(found.Id, set, value, "crm_resource"));
+        }
+
+        if (options["delete-parameter"] is { } delete)
+        {
+            return options.Has("meta")
+                ? new ToolStep.Change(new CibChange.SetMeta(found.Id, delete, null, "crm_resource"))
+                : new ToolStep.Fail(ExitCode.Unknown, "parameters stand in the cluster file here");
+        }
+
+        var at = RunningOn(scene.Cib, found.Id);
+        if (options.Has("ban"))
+        {
+            return node is not null && !at.Contains(node, StringComparer.Ordinal)
+                ? new ToolStep.Fail(ExitCode.Unknown, $"{found.Id} does not run on {node}; a ban of another node stands in the cluster file here")
+                : new ToolStep.Change(new CibChange.RequestMove(found.Id, null, "crm_resource", 0));
+        }
+
+        return options.Has("locate")
+            ? Where(options, scene.Cib, found)
+            : new ToolStep.Fail(ExitCode.Usage, "crm_resource is not asked for anything that it knows here");
+    }
+
+    /// <summary>crm_mon, once and as XML: all that agents read.</summary>
+    public static ToolStep Monitor(ToolOptions options, ToolScene scene) => options.Has("daemonize")
+        ? new ToolStep.Fail(
+            ExitCode.Unknown, "no page is written in the background here (ClusterMon is not needed): see ha status --json")
+        : options.Has("as-xml") || options["output-as"] == "xml"
+            ? new ToolStep.Say(MonitorXml.Of(scene, options.Has("as-xml")))
+            : new ToolStep.Fail(ExitCode.Unknown, "for people there is ha status; for programs: crm_mon -1 --output-as=xml");
+
+    /// <summary>pacemakerd: its version alone.</summary>
+    public static ToolStep Daemon(ToolOptions options, ToolScene scene) => options.Has("version") || options.Has("features")
+        ? new ToolStep.Say($"Pacemaker {PacemakerLikeness.Version}"
+            + (options.Has("features") ? $"\n Supporting v{PacemakerLikeness.FeatureSet}:" : ""))
+        : new ToolStep.Fail(ExitCode.Unknown, "this is HaCluster: see ha run");
+
+    /// <summary>Nodes on which a resource (or an instance of it) runs.</summary>
+    public static ValueList<string> RunningOn(Cib cib, string resource) => cib.Status.Nodes
+        .Where(state => state.History.Any(history =>
+            (history.ResourceId == resource || history.ResourceId.StartsWith(resource + ":", StringComparison.Ordinal))
+            && RoleOf(history) is not "Stopped"))
+        .Select(state => state.Name)
+        .ToValueList();
+
+    /// <summary>The role that the last answers of an agent say.</summary>
+    public static string RoleOf(ResourceHistory history)
+    {
+        var last = history.Entries
+            .Where(entry => entry is { Interval.Ticks: 0, Status: not OperationStatus.Pending })
+            .OrderBy(entry => entry.CallId)
+            .LastOrDefault();
+        return last is null ? "Stopped" : ActivityChecks.After(last) switch
+        {
+            Activity.Stopped => "Stopped",
+            Activity.Promoted => "Promoted",
+            _ when last.ExitCode == FailedPromoted => "Promoted",
+            _ => last is { Operation: "demote", ExitCode: 0 } ? "Unpromoted" : "Started",
+        };
+    }
+
+    /// <summary>True for a node that is a member.</summary>
+    public static bool IsMember(Cib cib, string node) =>
+        cib.Status.Find(node) is { IsMember: true, IsProcessUp: not false };
+
+    private static IEnumerable<Primitive> Primitives(Resource resource) =>
+        ResourceTree.Of(resource).OfType<Primitive>();
+
+    private static ToolStep Parameter(ToolOptions options, ToolScene scene, Resource found, string name)
+    {
+        var sets = options.Has("meta") ? found.Meta : options.Has("utilization") ? found.Utilization : found.Parameters;
+
+        // A meta attribute of a clone counts for what is in it, where that says nothing.
+        var outer = options.Has("meta")
+            ? scene.Cib.Configuration.Resources
+                .Where(resource => resource.Id != found.Id && ResourceTree.Of(resource).Contains(found))
+                .SelectMany(resource => resource.Meta)
+            : [];
+        var value = sets.Winner(name) ?? outer.Winner(name);
+        return value is null
+            ? new ToolStep.Fail(ExitCode.NoSuchObject, $"Attribute '{name}' not found for '{found.Id}'")
+            : new ToolStep.Say(value);
+    }
+
+    // Of a group or a clone it is where anything of it runs.
+    private static ToolStep Where(ToolOptions options, Cib cib, Resource resource)
+    {
+        var parts = ResourceTree.Of(resource).OfType<Primitive>().Select(one => one.Id).ToList();
+        var at = cib.Status.Nodes.Select(state => (state.Name, Roles: state.History
+                .Where(history => parts.Contains(history.ResourceId.Split(':')[0])).Select(RoleOf).ToList()))
+            .Where(one => one.Roles.Exists(role => role != "Stopped"))
+            .Select(one => options.Has("quiet") ? one.Name
+                : $"resource {resource.Id} is running on: {one.Name}{(one.Roles.Contains("Promoted") ? " Promoted" : "")}")
+            .ToList();
+        return new ToolStep.Say(at.Count > 0 ? string.Join('\n', at)
+            : options.Has("quiet") ? "" : $"resource {resource.Id} is NOT running");
+    }
+}

@@ -1,0 +1,99 @@
+using System.Globalization;
+using System.Xml.Linq;
+using Ha.Api;
+using Ha.InformationBase.Model;
+using static Ha.Cli.CrmTools.OptionValue;
+
+namespace Ha.Cli.CrmTools;
+
+/// <summary>stonith_admin: agents and DRBD's handler have a node fenced with it, wait until it is, and ask what was
+/// fenced. Pure. Source: stonith_admin(8), and their calls.</summary>
+internal static class FencingTools
+{
+    /// <summary>Options of stonith_admin.</summary>
+    public static readonly IReadOnlyList<ToolOption> Options =
+    [
+        new("fence", 'F', Required), new("reboot", 'B', Required), new("unfence", 'U', Required),
+        new("confirm", 'C', Required), new("history", 'H', Required), new("last", 'h', Required),
+        new("list-registered", 'L', None), new("tolerance", ' ', Required), new("timeout", 't', Required),
+        new("delay", 'y', Required), new("tag", 'T', Required), new("output-as", ' ', Required), new("quiet", 'q', None),
+        new("verbose", 'V', None), new("broadcast", 'b', None),
+    ];
+
+    /// <summary>The answer, or what is to be changed.</summary>
+    public static ToolStep Decide(ToolOptions options, ToolScene scene)
+    {
+        var asked = options.LastOf("fence", "reboot", "unfence", "confirm", "history", "last", "list-registered");
+        switch (asked)
+        {
+            case "fence" or "reboot" or "unfence":
+                return Fence(options, scene, options[asked]!, asked switch { "fence" => "off", "reboot" => "reboot", _ => "on" });
+            case "confirm":
+                return new ToolStep.Change(new CibChange.ConfirmOff(options[asked]!, "", "stonith_admin --confirm", scene.Now));
+            case "history" or "last":
+                return History(options, scene, options[asked]!);
+            case "list-registered":
+                return new ToolStep.Say(string.Join('\n', scene.Cib.Configuration.Resources.SelectMany(ResourceTree.Of)
+                    .OfType<Primitive>().Where(one => one.IsFencingDevice).Select(one => one.Id)));
+            default:
+                return new ToolStep.Fail(ExitCode.Usage, "stonith_admin is not asked for anything that it knows here");
+        }
+    }
+
+    private static ToolStep Fence(ToolOptions options, ToolScene scene, string node, string action)
+    {
+        var records = scene.Cib.Status.Fencing.Where(record => record.Target == node).ToList();
+        if (records.Find(record => record.State == FencingState.Pending) is { } running)
+        {
+            return new ToolStep.Fencing(null, running.Id);
+        }
+
+        var tolerance = Seconds(options["tolerance"]);
+        if (records.Exists(record => record.State == FencingState.Succeeded && record.Action != "on"
+            && record.CompletedAt >= scene.Now - tolerance && tolerance > 0))
+        {
+            return new ToolStep.Say("");
+        }
+
+        var id = string.Create(CultureInfo.InvariantCulture, $"person-{node}-{scene.Now}");
+        return new ToolStep.Fencing(
+            new CibChange.RequestFencing(new FencingRecord
+            {
+                Id = id,
+                Target = node,
+                Action = action,
+                Reason = $"{options["tag"] ?? "a program"} asked for it with stonith_admin",
+                RequestedAt = scene.Now,
+            }),
+            id);
+    }
+
+    private static ToolStep History(ToolOptions options, ToolScene scene, string node)
+    {
+        var records = scene.Cib.Status.Fencing.Where(record => node is "*" || record.Target == node).ToList();
+        if (options["output-as"] != "xml")
+        {
+            return new ToolStep.Say(string.Join('\n', records.Select(record => options.Has("quiet")
+                ? record.CompletedAt.ToString(CultureInfo.InvariantCulture)
+                : $"{record.Action} of {record.Target}: {StateOf(record)}")));
+        }
+
+        return new ToolStep.Say(new XElement(
+            "pacemaker-result", new XAttribute("api-version", "2.25"), new XAttribute("request", "stonith_admin"),
+            new XElement("fence_history", new XAttribute("target", node), records.Select(record => new XElement(
+                "fence_event", new XAttribute("action", record.Action), new XAttribute("target", record.Target),
+                new XAttribute("client", record.Origin), new XAttribute("origin", record.Executor),
+                new XAttribute("status", StateOf(record)), new XAttribute("extended-status", StateOf(record)))))).ToString());
+    }
+
+    private static string StateOf(FencingRecord record) => record.State switch
+    {
+        FencingState.Pending => "pending",
+        FencingState.Succeeded => "success",
+        _ => "failed",
+    };
+
+    /// <summary>Seconds of a number that may have an s behind it; 0 for none.</summary>
+    public static long Seconds(string? text) =>
+        long.TryParse((text ?? "").TrimEnd('s'), NumberStyles.None, CultureInfo.InvariantCulture, out var seconds) ? seconds : 0;
+}

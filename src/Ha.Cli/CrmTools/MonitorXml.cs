@@ -1,0 +1,199 @@
+using System.Globalization;
+using System.Text;
+using System.Xml;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Xml;
+using Ha.Policy;
+
+namespace Ha.Cli.CrmTools;
+
+/// <summary>The cluster as crm_mon shows it to programs: nodes and resources, one element a line, since agents look for
+/// lines. Source: crm_mon(8), --output-as=xml.</summary>
+internal static class MonitorXml
+{
+    // A writer of text would name the encoding that texts have in memory.
+    private const string Declaration = "<?xml version=\"1.0\"?>\n";
+
+    private static readonly XmlWriterSettings s_settings = new() { Indent = true, OmitXmlDeclaration = true };
+
+    /// <summary>The text.</summary>
+    /// <param name="scene">What is known.</param>
+    /// <param name="isOld">Wanted by the old option, whose first element has another name.</param>
+    public static string Of(ToolScene scene, bool isOld)
+    {
+        var text = new StringBuilder(Declaration);
+        using (var xml = XmlWriter.Create(text, s_settings))
+        {
+            xml.WriteStartElement(isOld ? "crm_mon" : "pacemaker-result");
+            if (isOld)
+            {
+                xml.WriteAttributeString("version", PacemakerLikeness.Version);
+            }
+            else
+            {
+                xml.WriteAttributeString("api-version", "2.25");
+                xml.WriteAttributeString("request", "crm_mon");
+            }
+
+            WriteSummary(xml, scene);
+            xml.WriteStartElement("nodes");
+            foreach (var node in scene.Cib.Configuration.Nodes)
+            {
+                WriteNode(xml, scene.Cib, node);
+            }
+
+            xml.WriteEndElement();
+            xml.WriteStartElement("resources");
+            foreach (var resource in scene.Cib.Configuration.Resources)
+            {
+                WriteResource(xml, scene.Cib, resource);
+            }
+
+            xml.WriteEndElement();
+            xml.WriteStartElement("bans");
+            foreach (var ban in LocationFacts.Bans(scene.Cib, scene.Now))
+            {
+                xml.WriteStartElement("ban");
+                xml.WriteAttributeString("id", ban.Constraint);
+                xml.WriteAttributeString("resource", ban.Resource);
+                xml.WriteAttributeString("node", ban.Node);
+                xml.WriteAttributeString("weight", "-1000000");
+                Write(xml, "promoted-only", ban.IsOfPromotion);
+                Write(xml, "master_only", ban.IsOfPromotion);
+                xml.WriteEndElement();
+            }
+
+            xml.WriteEndElement();
+            xml.WriteEndElement();
+        }
+
+        return text.ToString();
+    }
+
+    // DRBD's handler looks in the line of the coordinator whether there is quorum.
+    private static void WriteSummary(XmlWriter xml, ToolScene scene)
+    {
+        var options = scene.Cib.Configuration;
+        xml.WriteStartElement("summary");
+        xml.WriteStartElement("stack");
+        xml.WriteAttributeString("type", "corosync");
+        xml.WriteEndElement();
+        xml.WriteStartElement("current_dc");
+        var coordinator = scene.Cib.FindCoordinator();
+        Write(xml, "present", coordinator is not null);
+        if (coordinator is not null)
+        {
+            xml.WriteAttributeString("version", PacemakerLikeness.Version);
+            xml.WriteAttributeString("name", coordinator.Name);
+            xml.WriteAttributeString("id", coordinator.Id);
+            Write(xml, "with_quorum", scene.HasQuorum);
+        }
+
+        xml.WriteEndElement();
+        Number(xml, "nodes_configured", options.Nodes.Count);
+        Number(xml, "resources_configured", options.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>().Count());
+        xml.WriteStartElement("cluster_options");
+        Write(xml, "stonith-enabled", options.IsFencingEnabled);
+        Write(xml, "symmetric-cluster", options.Property("symmetric-cluster") is not ("false" or "no" or "off"));
+        xml.WriteAttributeString("no-quorum-policy", options.Property("no-quorum-policy") ?? "stop");
+        Write(xml, "maintenance-mode", options.Property("maintenance-mode") is "true" or "yes" or "on");
+        xml.WriteEndElement();
+        xml.WriteEndElement();
+    }
+
+    private static void Number(XmlWriter xml, string name, int number)
+    {
+        xml.WriteStartElement(name);
+        xml.WriteAttributeString("number", number.ToString(CultureInfo.InvariantCulture));
+        xml.WriteEndElement();
+    }
+
+    private static void WriteNode(XmlWriter xml, Cib cib, Ha.InformationBase.Model.Node node)
+    {
+        var state = cib.Status.Find(node.Name);
+        xml.WriteStartElement("node");
+        xml.WriteAttributeString("name", node.Name);
+        xml.WriteAttributeString("id", node.Id);
+        Write(xml, "online", ClusterTools.IsMember(cib, node.Name));
+        Write(xml, "standby", AttributeTools.Value(cib, node.Name, "standby") is "on" or "true");
+        Write(xml, "maintenance", AttributeTools.Value(cib, node.Name, "maintenance") is "true");
+        Write(xml, "pending", state is { IsMember: true, Join: not "member" });
+        Write(xml, "unclean", state is { Expected: "member", IsMember: false });
+        Write(xml, "is_dc", cib.FindCoordinator()?.Name == node.Name);
+        xml.WriteAttributeString("type", node.Kind == NodeKind.Remote ? "remote" : "member");
+        xml.WriteEndElement();
+    }
+
+    private static void WriteResource(XmlWriter xml, Cib cib, Resource resource)
+    {
+        switch (resource)
+        {
+            case Group group:
+                xml.WriteStartElement("group");
+                xml.WriteAttributeString("id", group.Id);
+                foreach (var member in group.Members)
+                {
+                    WriteResource(xml, cib, member);
+                }
+
+                xml.WriteEndElement();
+                break;
+            case Clone clone:
+                xml.WriteStartElement("clone");
+                xml.WriteAttributeString("id", clone.Id);
+                WriteResource(xml, cib, clone.Child);
+                xml.WriteEndElement();
+                break;
+            case Primitive primitive:
+                var written = cib.Status.Nodes.SelectMany(state => state.History
+                    .Where(history => history.ResourceId == primitive.Id
+                        || history.ResourceId.StartsWith(primitive.Id + ":", StringComparison.Ordinal))
+                    .Select(history => (state, history, role: ClusterTools.RoleOf(history))))
+                    .Where(one => one.role != "Stopped")
+                    .Select(one => WritePrimitive(
+                        xml, primitive, one.history.ResourceId, one.role, one.state, HasFailed(one.history)))
+                    .Count();
+                if (written == 0)
+                {
+                    WritePrimitive(xml, primitive, primitive.Id, "Stopped", null, hasFailed: false);
+                }
+
+                break;
+        }
+    }
+
+    // By what its agent said last: others follow no primary that has failed, and it may run again since a failure.
+    private static bool HasFailed(ResourceHistory history) => history.Entries
+        .Where(entry => entry.Status != OperationStatus.Pending && entry.Operation != "notify"
+            && !entry.Id.EndsWith("_last_failure_0", StringComparison.Ordinal))
+        .OrderBy(entry => entry.CallId)
+        .LastOrDefault() is { } last
+        && (last.Status != OperationStatus.Done || last.ExitCode is not (0 or 8 or 190 or 191));
+
+    private static bool WritePrimitive(
+        XmlWriter xml, Primitive primitive, string id, string role, NodeState? state, bool hasFailed)
+    {
+        xml.WriteStartElement("resource");
+        xml.WriteAttributeString("id", id);
+        xml.WriteAttributeString("resource_agent", primitive.Agent?.ToString() ?? "");
+        xml.WriteAttributeString("role", role);
+        Write(xml, "active", state is not null);
+        Write(xml, "orphaned", false);
+        Write(xml, "failed", hasFailed);
+        xml.WriteAttributeString("nodes_running_on", state is null ? "0" : 1.ToString(CultureInfo.InvariantCulture));
+        if (state is not null)
+        {
+            xml.WriteStartElement("node");
+            xml.WriteAttributeString("name", state.Name);
+            xml.WriteAttributeString("id", state.Id);
+            Write(xml, "cached", true);
+            xml.WriteEndElement();
+        }
+
+        xml.WriteEndElement();
+        return true;
+    }
+
+    private static void Write(XmlWriter xml, string name, bool value) =>
+        xml.WriteAttributeString(name, value ? "true" : "false");
+}

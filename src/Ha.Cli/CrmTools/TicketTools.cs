@@ -1,0 +1,123 @@
+using System.Globalization;
+using System.Xml.Linq;
+using Ha.Api;
+using Ha.InformationBase.Model;
+using static Ha.Cli.CrmTools.OptionValue;
+
+namespace Ha.Cli.CrmTools;
+
+/// <summary>crm_ticket: what booth calls to grant a ticket to this site and to take it back, with what it keeps beside.
+/// Pure. Source: crm_ticket(8), and the calls of booth.</summary>
+internal static class TicketTools
+{
+    private const int NotWithoutForce = 4;
+    private const string Reason = "crm_ticket";
+
+    /// <summary>Options of crm_ticket.</summary>
+    public static readonly IReadOnlyList<ToolOption> Options =
+    [
+        new("info", 'l', None), new("details", 'L', None), new("raw", 'w', None), new("query-xml", 'q', None),
+        new("constraints", 'c', None), new("grant", 'g', None), new("revoke", 'r', None), new("standby", 's', None),
+        new("activate", 'a', None), new("get-attr", 'G', Required), new("set-attr", 'S', Required),
+        new("delete-attr", 'D', Required), new("cleanup", 'C', None), new("attr-value", 'v', Required),
+        new("default", 'd', Required), new("force", 'f', None), new("ticket", 't', Required), new("quiet", 'Q', None),
+        new("verbose", 'V', None),
+    ];
+
+    /// <summary>The answer, or what is to be changed.</summary>
+    public static ToolStep Decide(ToolOptions options, ToolScene scene)
+    {
+        var id = options["ticket"];
+        var known = scene.Cib.Status.Tickets.FirstOrDefault(ticket => ticket.Id == id);
+        if (ChangesOf(options, scene.Now) is { Count: > 0 } changes)
+        {
+            return id is null
+                ? new ToolStep.Fail(ExitCode.Usage, "--ticket is missing")
+                : MustForce(options, known) is { } question
+                ? new ToolStep.Fail(NotWithoutForce, question)
+                : new ToolStep.Change(new CibChange.SetTicket(id, changes.ToValueList(), Reason));
+        }
+
+        if (options.Has("cleanup"))
+        {
+            return known is null ? Missing(id)
+                : known.IsGranted && !options.Has("force")
+                ? new ToolStep.Fail(NotWithoutForce, $"{id} is granted: revoke it first, or add --force")
+                : new ToolStep.Change(new CibChange.SetTicket(
+                    known.Id, known.AllAttributes().Select(pair => new NameValue(pair.Key, null)).ToValueList(),
+                    Reason));
+        }
+
+        return known is null && id is not null ? Missing(id) : Ask(options, scene, known);
+    }
+
+    private static ToolStep Ask(ToolOptions options, ToolScene scene, Ticket? known)
+    {
+        if (options["get-attr"] is { } name)
+        {
+            return known is null ? new ToolStep.Fail(ExitCode.Usage, "--ticket is missing")
+                : (known.AllAttributes().GetValueOrDefault(name) ?? options["default"]) is { } value
+                ? new ToolStep.Say(value)
+                : new ToolStep.Fail(ExitCode.NoSuchObject, $"{known.Id} has no attribute {name}");
+        }
+
+        var tickets = known is null ? scene.Cib.Status.Tickets : [known];
+        return options.LastOf("info", "details", "raw", "query-xml", "constraints") switch
+        {
+            "query-xml" => new ToolStep.Say("State XML:\n\n" + string.Join('\n', tickets.Select(ticket => new XElement(
+                "ticket_state", new XAttribute("id", ticket.Id),
+                ticket.AllAttributes().Select(pair => new XAttribute(pair.Key, pair.Value))).ToString()))),
+            "raw" => new ToolStep.Say(string.Join('\n', tickets.Select(ticket => ticket.Id))),
+            "constraints" => new ToolStep.Say(string.Join('\n', scene.Cib.Configuration.Constraints
+                .OfType<TicketConstraint>().Where(one => known is null || one.Ticket == known.Id)
+                .Select(one => one.Id))),
+            "info" or "details" => new ToolStep.Say(string.Join('\n', tickets.Select(ticket =>
+                $"{ticket.Id}\t{(ticket.IsGranted ? "granted" : "revoked")}{(ticket.IsStandby ? " [standby]" : "")}"))),
+            _ => new ToolStep.Fail(ExitCode.Usage, "crm_ticket is not asked for anything that it knows here"),
+        };
+    }
+
+    // In the order of the command line: booth grants a ticket and notes its owner and its end in one call.
+    private static List<NameValue> ChangesOf(ToolOptions options, long now)
+    {
+        var changes = new List<NameValue>();
+        foreach (var (option, value) in options.All)
+        {
+            switch (option)
+            {
+                case "grant":
+                    changes.Add(new NameValue("granted", "true"));
+                    changes.Add(new NameValue("last-granted", now.ToString(CultureInfo.InvariantCulture)));
+                    break;
+                case "revoke":
+                    changes.Add(new NameValue("granted", "false"));
+                    break;
+                case "standby" or "activate":
+                    changes.Add(new NameValue("standby", option == "standby" ? "true" : "false"));
+                    break;
+                case "delete-attr":
+                    changes.Add(new NameValue(value, null));
+                    break;
+                case "set-attr":
+                    changes.Add(new NameValue(value, ""));
+                    break;
+                case "attr-value" when changes.Count > 0 && changes[^1].Value is "":
+                    changes[^1] = changes[^1] with { Value = value };
+                    break;
+            }
+        }
+
+        return changes;
+    }
+
+    private static string? MustForce(ToolOptions options, Ticket? known) =>
+        options.Has("force") ? null
+        : options.Has("grant") && known is not { IsGranted: true }
+        ? $"nothing here knows whether {options["ticket"]} is granted to another site; to grant it all the same: --force"
+        : options.Has("revoke") && known is not { IsGranted: false }
+        ? $"what needs {options["ticket"]} is stopped, or worse, as its loss-policy says; to revoke it all the same: --force"
+        : null;
+
+    private static ToolStep.Fail Missing(string? id) =>
+        new(ExitCode.NoSuchObject, id is null ? "--ticket is missing" : $"No such device or address: there is no ticket {id}");
+}

@@ -1,0 +1,100 @@
+using Ha.Api;
+using Ha.Hocon;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Xml;
+
+namespace Ha.Cli.CrmTools;
+
+/// <summary>Files of a helper command: those that its options name, and the one of CIB_file, on which it works instead
+/// of the cluster. They are read with the rights of whoever calls, so never by the node.</summary>
+internal static class ToolFiles
+{
+    private const string FileVariable = "CIB_file";
+    private const long MostBytes = 96 * 1024 * 1024;
+
+    private static readonly string[] s_named = ["original", "original-string", "new", "new-string", "patch"];
+
+    /// <summary>True for a command that needs files of whoever calls it.</summary>
+    public static bool AreNeeded(string name, ToolOptions options) =>
+        name == "crm_diff" || (name == "cibadmin" && (options.Has("xml-file") || options.Has("xml-pipe")));
+
+    /// <summary>Reads them.</summary>
+    /// <returns>The texts that options name, the scene that CIB_file gives (null without it), or why it cannot be.
+    /// </returns>
+    public static (ValueList<string>? Given, ToolScene? File, ToolStep? Trouble) Read(string name, ToolOptions options)
+    {
+        try
+        {
+            ValueList<string>? given = AreNeeded(name, options)
+                ? (name == "crm_diff" ? s_named : ["xml-file"]).Where(option => options[option] is not null)
+                    .Select(option => option.EndsWith("-string", StringComparison.Ordinal)
+                        ? options[option]! : TextOf(options[option]!))
+                    .Concat(options.Has("xml-pipe") ? [TextOf("-")] : [])
+                    .ToValueList()
+                : null;
+            return Environment.GetEnvironmentVariable(FileVariable) is not { Length: > 0 } path
+                || name is "crm_diff" or "pacemakerd"
+                ? (given, null, null)
+                : SceneOf(given, path);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return (null, null, new ToolStep.Fail(ExitCode.BadConfiguration, $"Couldn't read the input: {e.Message}"));
+        }
+    }
+
+    /// <summary>Puts the new text into the file of CIB_file.</summary>
+    public static ToolStep Write(ToolStep step)
+    {
+        switch (step)
+        {
+            case ToolStep.Rewrite rewrite:
+                try
+                {
+                    File.WriteAllText(Environment.GetEnvironmentVariable(FileVariable)!, rewrite.Text);
+                    return new ToolStep.Say("");
+                }
+                catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+                {
+                    return new ToolStep.Fail(ExitCode.Failed, $"{FileVariable} cannot be written: {e.Message}");
+                }
+
+            case ToolStep.Change:
+                return new ToolStep.Fail(
+                    ExitCode.Unknown, $"{FileVariable} names a file, and only cibadmin changes one; unset it for the cluster");
+            default:
+                return step;
+        }
+    }
+
+    private static (ValueList<string>? Given, ToolScene? File, ToolStep? Trouble) SceneOf(
+        ValueList<string>? given, string path)
+    {
+        var text = TextOf(path);
+        var diagnostics = new DiagnosticList();
+        if (CibXmlReader.Read(text, path, diagnostics) is not { } cib)
+        {
+            return (null, null, new ToolStep.Fail(
+                ExitCode.BadConfiguration, $"{FileVariable}: {string.Join("; ", diagnostics.Items.Select(one => one.Message))}"));
+        }
+
+        var self = cib.FindCoordinator()?.Name ?? (cib.Configuration.Nodes.IsEmpty ? "" : cib.Configuration.Nodes[0].Name);
+        var scene = new ToolScene(
+            cib, self, cib.Status.HasQuorum ?? false, Environment.GetEnvironmentVariable("OCF_RESOURCE_INSTANCE"))
+        {
+            FileText = text,
+        };
+        return (given, scene, null);
+    }
+
+    private static string TextOf(string path)
+    {
+        if (path.Length == 0 || path.Contains('\0', StringComparison.Ordinal))
+        {
+            throw new IOException($"'{UserText.Printable(path)}' is no path of a file");
+        }
+
+        using var stream = path == "-" ? Console.OpenStandardInput() : File.OpenRead(path);
+        return MarkedText.Of(ClusterFileInput.Bounded(stream, path, MostBytes));
+    }
+}

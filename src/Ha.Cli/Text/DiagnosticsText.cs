@@ -1,0 +1,42 @@
+using System.Globalization;
+using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.Hocon;
+
+namespace Ha.Cli.Text;
+
+/// <summary>Prints the errors and warnings of a configuration file, each with its source line.</summary>
+internal static class DiagnosticsText
+{
+    /// <summary>Prints diagnostics for whoever asked: each with its line of text, then, with <paramref name="always"/>,
+    /// how many; for programs one JSON object, with <paramref name="always"/>.</summary>
+    public static void Print(
+        Invocation call, string path, IReadOnlyList<Diagnostic> diagnostics, bool always, string next = "")
+    {
+        var reply = CheckView.Of(path, diagnostics);
+        if (call.Json)
+        {
+            if (always)
+            {
+                call.Print(reply, ReplyJson.Default.CheckReply, _ => "");
+            }
+
+            return;
+        }
+
+        var folder = Path.GetDirectoryName(Path.GetFullPath(path))!;
+        foreach (var item in diagnostics)
+        {
+            var source = Path.Combine(folder, item.At.File);
+            call.Error.WriteLine(RegularFile.Read(source, HoconDocument.MaxBytes, out var file).Length == 0
+                ? item.Render(MarkedText.Of(file!.Bytes)) : item.ToString());
+        }
+
+        if (always)
+        {
+            call.Error.WriteLine(string.Create(
+                CultureInfo.InvariantCulture,
+                $"{path}: {reply.Errors} errors, {reply.Warnings} warnings{(reply.Errors == 0 ? next : "")}"));
+        }
+    }
+}

@@ -1,0 +1,34 @@
+using System.Globalization;
+using System.Text;
+using Ha.Api.Replies;
+using Ha.Hocon;
+
+namespace Ha.Cli.Text;
+
+/// <summary>`ha events` for people: one line an event.</summary>
+internal static class EventsText
+{
+    private const int DateLength = 10;
+
+    /// <summary>The lines.</summary>
+    /// <param name="events">The events.</param>
+    /// <param name="withCause">Say what caused each.</param>
+    /// <param name="today">The time of day now: an event of another day has its date, and its time's zone.</param>
+    public static string Of(EventsReply events, bool withCause, DateTimeOffset today)
+    {
+        var text = new StringBuilder();
+        var date = today.UtcDateTime.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+        foreach (var item in events.Events)
+        {
+            var time = item.At.Length < 23 ? item.At
+                : item.At.StartsWith(date, StringComparison.Ordinal) ? item.At.Substring(DateLength + 1, 12)
+                : $"{item.At[..DateLength]} {item.At[(DateLength + 1)..]}";
+            var line = string.Create(CultureInfo.InvariantCulture, $"{time}  {item.Transition,-6} {item.Kind,-8} {item.Text}");
+            // One event is one line, whatever its texts hold.
+            text.Append(PlainText.Line(withCause && item.Cause.Length > 0 ? $"{line,-80} ← {item.Cause}" : line))
+                .Append('\n');
+        }
+
+        return text.ToString();
+    }
+}

@@ -1,0 +1,118 @@
+using System.Globalization;
+using System.Text;
+using Ha.Api.Replies;
+
+namespace Ha.Cli.Text;
+
+/// <summary>Fencing for people: the answer first, then the table, then what to do.</summary>
+internal static class FenceText
+{
+    /// <summary>How each node is made harmless.</summary>
+    public static string Targets(FenceTargetsReply reply)
+    {
+        var text = new StringBuilder();
+        if (!reply.FencingEnabled)
+        {
+            text.Append("Fencing is OFF: nothing that a lost node had may be started elsewhere safely.\n");
+        }
+
+        foreach (var target in reply.Targets)
+        {
+            text.Append(target.Attempts.Count == 0
+                ? $"✘ {target.Node}   no device can reach it: nothing it had is started elsewhere while it is lost\n"
+                : $"✔ {target.Node}   {Count(target.Attempts.Count, "attempt")}, at most {Seconds(target.LongestSeconds)} in all\n");
+            foreach (var attempt in target.Attempts)
+            {
+                var level = attempt.Level is { } index ? string.Create(CultureInfo.InvariantCulture, $"level {index}  ") : "";
+                text.Append(CultureInfo.InvariantCulture, $"    {level}{string.Join(" and ", attempt.Devices.Select(Use))}");
+                text.Append(CultureInfo.InvariantCulture, $"   at most {Seconds(attempt.LongestSeconds)}\n");
+            }
+        }
+
+        return text.Append(reply.Covered ? "Does it work: ha fence test\n" : "").ToString();
+    }
+
+    /// <summary>The levels.</summary>
+    public static string Levels(FenceLevelsReply reply)
+    {
+        var text = new StringBuilder();
+        foreach (var level in reply.Levels)
+        {
+            var missing = level.Missing.Count > 0 ? $"   skipped: there is no device {string.Join(", ", level.Missing)}" : "";
+            var nodes = level.Nodes is [var one] && one == level.Target ? "" : level.Nodes.Count == 0 ? "   for no node"
+                : $"   for {string.Join(", ", level.Nodes)}";
+            text.Append(CultureInfo.InvariantCulture, $"{level.Target,-16} level {level.Index}  {string.Join(" and ", level.Devices)}{nodes}{missing}\n");
+        }
+
+        if (reply.WithoutLevels.Count > 0)
+        {
+            text.Append(CultureInfo.InvariantCulture, $"No levels for {string.Join(", ", reply.WithoutLevels)}: each device that knows the node is tried, by its name.      ha fence targets\n");
+        }
+
+        return text.ToString();
+    }
+
+    /// <summary>What was fenced.</summary>
+    public static string History(FenceHistoryReply reply)
+    {
+        if (reply.Records.Count == 0)
+        {
+            return "Nothing was fenced.\n";
+        }
+
+        var text = new StringBuilder();
+        foreach (var record in reply.Records)
+        {
+            var took = record.Seconds is { } seconds ? $"after {StatusText.Since(seconds)}" : "under way";
+            var by = record.By.Length == 0 ? "" : $" by {record.By}";
+            var device = record.Device.Length == 0 ? "" : $" with {record.Device}";
+            var mark = record.State switch { "succeeded" => "✔", "pending" => "…", _ => "✘" };
+            text.Append($"{mark} {record.At}  {record.Action} {record.Node}  {record.State} {took}{by}{device}\n");
+            text.Append($"    {record.Reason}{(record.Origin.Length == 0 ? "" : $" (asked for by {record.Origin})")}\n");
+            text.Append(record.Error.Length == 0 ? "" : $"    {record.Error}\n");
+        }
+
+        return text.ToString();
+    }
+
+    /// <summary>What the devices answered.</summary>
+    public static string Test(FenceTestReply reply)
+    {
+        var text = new StringBuilder();
+        var failed = reply.Probes.Count(probe => probe.State == "failed");
+        text.Append(reply.Probes.Count == 0
+            ? "There is no fencing device.\n"
+            : reply.Good ? $"All devices answer {reply.From}. Nothing was switched.\n"
+            : $"{(failed > 0 ? $"{failed} of {Count(reply.Probes.Count, "question")} failed, asked from {reply.From}" : $"Asked from {reply.From}")}. Nothing was switched.\n");
+        foreach (var finding in reply.Findings)
+        {
+            text.Append($"  ! {finding}\n");
+        }
+
+        foreach (var probe in reply.Probes)
+        {
+            var mark = probe.State switch { "failed" => "✘", "unasked" => "‖", _ => "✔" };
+            var subject = probe.Node.Length == 0 ? $"{probe.Device}  {probe.Agent}"
+                : $"  {probe.Node}{(probe.Plug == probe.Node ? "" : $" (plug {probe.Plug})")}";
+            var said = probe.State is "failed" or "unasked" ? $"{probe.State}: {probe.Text}" : probe.State;
+            text.Append(CultureInfo.InvariantCulture, $"{mark} {subject,-36} {said}   {probe.Ms:0} ms\n");
+        }
+
+        if (reply.Good)
+        {
+            text.Append("On each other host, too: ha fence test. Then the proof, while there is nothing to lose: ha node fence NODE\n");
+        }
+
+        return text.ToString();
+    }
+
+    private static string Use(FenceDeviceReply use) =>
+        $"{use.Id} ({use.Agent}, plug {use.Plug}, {Seconds(use.TimeoutSeconds)}"
+        + string.Create(CultureInfo.InvariantCulture, $"{(use.Tries > 1 ? $" for up to {use.Tries} tries" : "")}")
+        + (use.DelaySeconds > 0 ? $", begins after {Seconds(use.DelaySeconds)})" : ")");
+
+    private static string Seconds(double seconds) => string.Create(CultureInfo.InvariantCulture, $"{seconds:0.###} s");
+
+    private static string Count(int number, string word) =>
+        string.Create(CultureInfo.InvariantCulture, $"{number} {word}{(number == 1 ? "" : "s")}");
+}

@@ -1,0 +1,30 @@
+using System.Globalization;
+using System.Text;
+using Ha.Api.Replies;
+
+namespace Ha.Cli.Text;
+
+/// <summary>A preview for people.</summary>
+internal static class PreviewText
+{
+    /// <summary>The text.</summary>
+    public static string Of(PlanReply plan)
+    {
+        var text = new StringBuilder();
+        foreach (var change in plan.Changes)
+        {
+            text.Append(change).Append('\n');
+        }
+
+        if (plan.Actions.Count > 0)
+        {
+            text.Append("What the cluster would do\n");
+            foreach (var action in plan.Actions)
+            {
+                text.Append("  ").Append(action).Append('\n');
+            }
+        }
+
+        return text.Append(plan.Summary).Append(" Nothing was changed.\n").ToString();
+    }
+}

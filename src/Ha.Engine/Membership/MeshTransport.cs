@@ -1,0 +1,55 @@
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Remote.Transport;
+
+namespace Ha.Engine.Membership;
+
+/// <summary>Akka's way to other programs: over the connections that the engine has with them, so that there is one port
+/// and one key. With Akka's own transport, DotNetty, any failed TLS handshake would end the whole program.</summary>
+public sealed class MeshTransport : Akka.Remote.Transport.Transport
+{
+    /// <summary>What addresses begin with.</summary>
+    internal const string Protocol = "mesh";
+
+    // Below what the engine takes in one message, with room for what is around it.
+    private const int LargestPayload = 60_000;
+
+    private readonly MeshCalls _calls;
+
+    /// <summary>As Akka makes it.</summary>
+    public MeshTransport(ActorSystem system, Config config)
+    {
+        System = system;
+        Config = config;
+        SchemeIdentifier = Protocol;
+        MaximumPayloadBytes = LargestPayload;
+        _calls = system.Settings.Setup.Get<MeshCalls>().Value;
+    }
+
+    /// <inheritdoc/>
+    public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
+    {
+        var listener = new TaskCompletionSource<IAssociationEventListener>();
+        listener.Task.ContinueWith(
+            task => _calls.Listen(task.Result), CancellationToken.None,
+            TaskContinuationOptions.OnlyOnRanToCompletion | TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default);
+        return Task.FromResult((_calls.Self.AddressBy(Protocol), listener));
+    }
+
+    /// <inheritdoc/>
+    public override bool IsResponsibleFor(Address remote) => MemberName.Of(remote) is not null;
+
+    /// <inheritdoc/>
+    public override Task<AssociationHandle> Associate(Address remoteAddress) =>
+        MemberName.Of(remoteAddress) is { } called && _calls.Begin(called) is { } association
+            ? Task.FromResult<AssociationHandle>(association)
+            : Task.FromException<AssociationHandle>(new InvalidAssociationException($"no way to {remoteAddress}"));
+
+    /// <inheritdoc/>
+    public override Task<bool> Shutdown()
+    {
+        _calls.EndAll(null);
+        return Task.FromResult(true);
+    }
+}

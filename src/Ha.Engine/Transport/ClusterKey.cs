@@ -1,0 +1,146 @@
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+
+namespace Ha.Engine.Transport;
+
+/// <summary>The one secret of a cluster, 32 bytes: the private number of a P-256 key. Each program makes itself a
+/// certificate from it, and takes nobody whose certificate has another public key; names, dates and issuers say
+/// nothing.</summary>
+public sealed class ClusterKey : IDisposable
+{
+    /// <summary>Its length.</summary>
+    public const int Bytes = 32;
+
+    /// <summary>While the key is changed there are two; the first one is shown, both are taken.</summary>
+    public const int MostKeys = 2;
+
+    private static readonly DateTimeOffset s_from = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    private static readonly DateTimeOffset s_until = new(9999, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    private readonly X509Certificate2 _certificate;
+    private readonly List<byte[]> _accepted;
+
+    private ClusterKey(X509Certificate2 certificate, List<byte[]> accepted)
+    {
+        _certificate = certificate;
+        _accepted = accepted;
+        Context = SslStreamCertificateContext.Create(certificate, null, offline: true);
+    }
+
+    internal SslStreamCertificateContext Context { get; }
+
+    /// <summary>Its public key.</summary>
+    public byte[] PublicKey => _accepted[0];
+
+    /// <summary>A new secret.</summary>
+    public static byte[] Draw()
+    {
+        // One number in 2^32 is too large for the curve.
+        while (true)
+        {
+            var secret = RandomNumberGenerator.GetBytes(Bytes);
+            if (PublicKeyOf(secret) is not null)
+            {
+                return secret;
+            }
+        }
+    }
+
+    /// <summary>The key with this secret.</summary>
+    /// <param name="secret">Shown to others.</param>
+    /// <param name="alsoAccepted">Another secret whose owners are taken, too; null for none.</param>
+    /// <returns>Null when one of them is none.</returns>
+    public static ClusterKey? Of(byte[] secret, byte[]? alsoAccepted = null)
+    {
+        var accepted = new List<byte[]>();
+        foreach (var each in (byte[]?[])[secret, alsoAccepted])
+        {
+            if (each is not null)
+            {
+                if (PublicKeyOf(each) is not { } publicKey)
+                {
+                    return null;
+                }
+
+                accepted.Add(publicKey);
+            }
+        }
+
+        using var own = Import(secret)!;
+        var request = new CertificateRequest("CN=ha", own, HashAlgorithmName.SHA256);
+        return new ClusterKey(request.CreateSelfSigned(s_from, s_until), accepted);
+    }
+
+    /// <summary>Reads the text of a key file: a line of base64 for each secret; empty lines and such with # say
+    /// nothing.</summary>
+    /// <param name="text">The file.</param>
+    /// <param name="error">What is wrong with it; empty for nothing.</param>
+    public static ClusterKey? Read(string text, out string error)
+    {
+        var secrets = new List<byte[]>();
+        foreach (var line in text.TrimStart('\uFEFF').Split('\n').Select(line => line.Trim())
+            .Where(line => line.Length > 0 && line[0] != '#'))
+        {
+            var secret = new byte[Bytes];
+            if (!Convert.TryFromBase64String(line, secret, out var length) || length != Bytes)
+            {
+                error = $"a line is no key of {Bytes} bytes in base64; copy the file from another node as it is";
+                return null;
+            }
+
+            secrets.Add(secret);
+        }
+
+        error = secrets.Count switch
+        {
+            0 => "there is no key in it; copy the file from another node as it is",
+            > MostKeys => $"there are {secrets.Count} keys in it; {MostKeys} at most are taken, while one follows another",
+            _ => "",
+        };
+        if (error.Length > 0)
+        {
+            return null;
+        }
+
+        var key = Of(secrets[0], secrets.Count > 1 ? secrets[1] : null);
+        error = key is null ? "a key in it is a number that no key can be; copy the file from another node as it is" : "";
+        return key;
+    }
+
+    /// <summary>The text of a key file.</summary>
+    public static string Write(byte[] secret) => new StringBuilder()
+        .Append("# The key of this cluster: who has it can command the cluster. The same on all its nodes.\n")
+        .Append(Convert.ToBase64String(secret)).Append('\n').ToString();
+
+    /// <summary>The public key of a secret; null for a number that is none.</summary>
+    public static byte[]? PublicKeyOf(byte[] secret)
+    {
+        using var key = Import(secret);
+        return key?.ExportSubjectPublicKeyInfo();
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _certificate.Dispose();
+
+    internal bool IsOurs(byte[] publicKey) =>
+        _accepted.Exists(ours => CryptographicOperations.FixedTimeEquals(ours, publicKey));
+
+    private static ECDsa? Import(byte[] secret)
+    {
+        if (secret.Length != Bytes)
+        {
+            return null;
+        }
+
+        try
+        {
+            return ECDsa.Create(new ECParameters { Curve = ECCurve.NamedCurves.nistP256, D = secret });
+        }
+        catch (CryptographicException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,207 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using Ha.Actors.Messaging;
+using Ha.InformationBase.Model;
+
+namespace Ha.Engine.Transport;
+
+/// <summary>Where others call this program. Strangers get a connection and a refused handshake; those at addresses that
+/// are no node's share a few places, so that members never wait for them.</summary>
+internal sealed class Doorway(MeshSettings settings, ProgramRegister programs, IMeshEvents events) : IDisposable
+{
+    private const int Backlog = 512;
+    private const int PlacesOfMembers = 64;
+    private const int PlacesOfStrangers = 8;
+
+    // Whom we have told of, each once.
+    private const int MostNamed = 32;
+
+    private readonly Dictionary<IPEndPoint, Socket> _sockets = [];
+    private readonly SemaphoreSlim _members = new(PlacesOfMembers);
+    private readonly SemaphoreSlim _strangers = new(PlacesOfStrangers);
+    private readonly HashSet<IPAddress> _named = [];
+    private volatile HashSet<IPAddress> _known = [];
+    private volatile HashSet<uint> _nodes = [];
+
+    /// <summary>Told of a node that has called.</summary>
+    public Action<uint> Called { get; set; } = static _ => { };
+
+    /// <summary>What a program hears that has the key and is no node any more; null for nothing.</summary>
+    public byte[]? Farewell { get; set; }
+
+    /// <summary>Opens the door on all networks, also on one whose address is not there yet, and lets in whoever has the
+    /// key. Doors that were open before and are not among these are closed.</summary>
+    /// <exception cref="SocketException">Somebody else has the port.</exception>
+    public void Open(ValueList<IPEndPoint> doors, CancellationToken cancel)
+    {
+        const int ip = 0;
+        const int freeBind = 15;
+        foreach (var (gone, socket) in _sockets.Where(open => !doors.Contains(open.Key)).ToList())
+        {
+            socket.Dispose();
+            _sockets.Remove(gone);
+        }
+
+        foreach (var address in doors.Where(door => !_sockets.ContainsKey(door)))
+        {
+            var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            _sockets.Add(address, socket);
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
+            socket.SetRawSocketOption(ip, freeBind, BitConverter.GetBytes(1));
+            socket.Bind(address);
+            socket.Listen(Backlog);
+            _ = Accept(socket, cancel);
+        }
+    }
+
+    /// <summary>Those who call from here are nodes, as far as anybody can tell.</summary>
+    public void Know(ValueList<MeshPeer> peers)
+    {
+        _known = [.. peers.SelectMany(peer => peer.Addresses).Select(at => at.Address)];
+        _nodes = [.. peers.Select(peer => peer.Node)];
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _sockets.Values.ToList().ForEach(socket => socket.Dispose());
+
+    private async Task Accept(Socket door, CancellationToken cancel)
+    {
+        while (!cancel.IsCancellationRequested)
+        {
+            Socket socket;
+            try
+            {
+                socket = await door.AcceptAsync(cancel).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
+            {
+                return;
+            }
+            catch (SocketException e) when (e.SocketErrorCode is SocketError.OperationAborted or SocketError.NotSocket)
+            {
+                return;
+            }
+            catch (SocketException)
+            {
+                continue; // Who called has gone already.
+            }
+
+            var places = socket.RemoteEndPoint is IPEndPoint { Address: var from } && _known.Contains(from)
+                ? _members : _strangers;
+            if (places.Wait(0, CancellationToken.None))
+            {
+                _ = Serve(socket, places, cancel);
+            }
+            else
+            {
+                socket.Dispose();
+            }
+        }
+    }
+
+    private async Task Serve(Socket socket, SemaphoreSlim places, CancellationToken cancel)
+    {
+        var isWaiting = true;
+        try
+        {
+            using var owned = socket;
+            Handshake.Prepare(socket, settings.LostAfter);
+            var from = ((IPEndPoint)socket.RemoteEndPoint!).Address;
+            await using var stream = new SslStream(new NetworkStream(socket));
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+            limit.CancelAfter(Handshake.Timeout);
+            try
+            {
+                if (await Handshake.Secure(stream, settings.Key, settings.Invitations.IsInvited, limit.Token)
+                    .ConfigureAwait(false) is { } guest)
+                {
+                    await Welcome(stream, guest, limit.Token).ConfigureAwait(false);
+                    return;
+                }
+
+                var program = await Handshake.Accept(stream, settings.Self, limit.Token).ConfigureAwait(false);
+                if (!_nodes.Contains(program.NodeId))
+                {
+                    await SayFarewell(stream, program, limit.Token).ConfigureAwait(false);
+                    return;
+                }
+
+                isWaiting = false;
+                places.Release();
+                Called(program.NodeId);
+                await Read(stream, program, cancel).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is AuthenticationException or InvalidDataException)
+            {
+                Name(from, e);
+            }
+        }
+        catch (Exception e) when (e is IOException or SocketException or OperationCanceledException
+            or ObjectDisposedException)
+        {
+            // A connection ended: whoever it was calls again.
+        }
+        finally
+        {
+            if (isWaiting)
+            {
+                places.Release();
+            }
+        }
+    }
+
+    private async Task Welcome(SslStream stream, byte[] guest, CancellationToken cancel)
+    {
+        if (settings.Invitations.Gift() is { } gift
+            && await JoinCall.Answer(stream, gift, cancel).ConfigureAwait(false))
+        {
+            settings.Invitations.Accepted(guest);
+        }
+    }
+
+    // Somebody who was away while it was removed; or one that was added elsewhere, and calls again when we know it.
+    private async Task SayFarewell(SslStream stream, LinkMember program, CancellationToken cancel)
+    {
+        if (Farewell is { } farewell)
+        {
+            await stream.WriteAsync(Frames.Of(1, farewell), cancel).ConfigureAwait(false);
+        }
+
+        await stream.ShutdownAsync().ConfigureAwait(false);
+        throw new InvalidDataException($"node {program.NodeId} has this cluster's key, and is none of its nodes");
+    }
+
+    private async Task Read(SslStream stream, LinkMember program, CancellationToken cancel)
+    {
+        var isKernelsWord = false;
+        programs.Open(program);
+        try
+        {
+            await Frames.Read(stream, (number, message) => programs.Take(program, number, message), cancel)
+                .ConfigureAwait(false);
+            isKernelsWord = true;
+        }
+        catch (Exception e) when (Handshake.IsKernelsWord(e))
+        {
+            isKernelsWord = true;
+        }
+        finally
+        {
+            programs.Close(program, isKernelsWord);
+        }
+    }
+
+    private void Name(IPAddress from, Exception fault)
+    {
+        lock (_named)
+        {
+            if (_named.Count < MostNamed && _named.Add(from))
+            {
+                events.OnTrouble(fault is InvalidDataException ? $"{from}: {fault.Message}"
+                    : $"{from} called without this cluster's key, and was refused; if it is a node, copy the file of the key to it");
+            }
+        }
+    }
+}

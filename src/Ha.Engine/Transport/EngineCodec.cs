@@ -1,0 +1,178 @@
+using System.Net;
+using Ha.Actors.Messaging;
+using Ha.Actors.Replication;
+using Ha.Engine.Membership;
+using Ha.Engine.Views;
+
+namespace Ha.Engine.Transport;
+
+/// <summary>What engines say to each other, in bytes.</summary>
+public static class EngineCodec
+{
+    /// <summary>Longer messages are none.</summary>
+    public const int MaxBytes = 64 * 1024;
+
+    private const byte HelloKind = 1;
+    private const byte SayKind = 2;
+    private const byte OrderKind = 3;
+    private const byte NodesKind = 4;
+    private const byte BelongsKind = 5;
+    private const byte CarriedKind = 6;
+
+    /// <summary>The bytes of a message.</summary>
+    public static byte[] Encode(EngineMessage message)
+    {
+        var writer = new WireWriter();
+        switch (message)
+        {
+            case EngineMessage.Hello hello:
+                Write(writer.Kind(HelloKind), hello.Sender);
+                writer.Number(hello.Number).List(hello.Heard, Write).List(hello.Mutual, Write)
+                    .List(hello.Alive, (to, node) => to.Number(node));
+                Write(writer, hello.Ring);
+                Write(writer.Number(hello.Last), hello.Broken);
+                writer.Flag(hello.Led is not null);
+                if (hello.Led is { } led)
+                {
+                    Write(writer, led.Ring);
+                    writer.List(led.Members, Write).List(led.Hosts, (to, node) => to.Number(node));
+                }
+
+                writer.Flag(hello.IsLeaving);
+                break;
+            case EngineMessage.Say say:
+                Write(writer.Kind(SayKind), say.Ring);
+                writer.Number(say.Number).Bytes(say.Bytes);
+                break;
+            case EngineMessage.Nodes { List: var list }:
+                writer.Kind(NodesKind).Number(list.Revision).Number(list.Port).Number(list.Heartbeat.Ticks)
+                    .Number(list.LostAfter.Ticks).Number(list.LastId).List(list.Nodes, Write);
+                break;
+            case EngineMessage.Belongs { Belonging: var belonging }:
+                Write(writer.Kind(BelongsKind), belonging.Name);
+                writer.Flag(belonging.Founder is not null);
+                if (belonging.Founder is { } founder)
+                {
+                    Write(writer, founder);
+                }
+
+                break;
+            case EngineMessage.Carried carried:
+                Write(writer.Kind(CarriedKind), carried.Call.Caller);
+                Write(writer, carried.Call.Called);
+                writer.Number(carried.Call.Count).Number(carried.Number).Bytes(carried.Bytes);
+                break;
+            case EngineMessage.Order order:
+                Write(writer.Kind(OrderKind), order.Ring);
+                Write(writer.Number(order.Number), order.Sender);
+                writer.Bytes(order.Bytes);
+                break;
+        }
+
+        return writer.Written.ToArray();
+    }
+
+    /// <summary>Reads a message from bytes that another program sent. Throws nothing.</summary>
+    /// <returns>False, with the reason in <paramref name="error"/>, for anything else.</returns>
+    public static bool TryDecode(ReadOnlySpan<byte> bytes, out EngineMessage? message, out string error)
+    {
+        var reader = new WireReader(bytes);
+        message = reader.Kind() switch
+        {
+            HelloKind => ReadHello(ref reader),
+            SayKind => new EngineMessage.Say(ReadRing(ref reader) ?? default, reader.Number(), reader.Bytes()),
+            OrderKind => new EngineMessage.Order(
+                ReadRing(ref reader) ?? default, reader.Number(), ReadMember(ref reader), reader.Bytes()),
+            NodesKind => new EngineMessage.Nodes(ReadNodes(ref reader)),
+            BelongsKind => new EngineMessage.Belongs(
+                new Belonging(ReadName(ref reader), reader.Flag() ? ReadName(ref reader) : null)),
+            CarriedKind => new EngineMessage.Carried(
+                new Call(ReadName(ref reader), ReadName(ref reader), reader.Number()), reader.Number(), reader.Bytes()),
+            _ => null,
+        };
+        reader.End();
+        error = message is null ? "an unknown kind of message" : reader.Error;
+        message = error.Length == 0 ? message : null;
+        return message is not null;
+    }
+
+    private static EngineMessage.Hello ReadHello(ref WireReader reader)
+    {
+        var sender = ReadMember(ref reader);
+        var number = reader.Number();
+        var heard = reader.List(ReadMember);
+        var mutual = reader.List(ReadMember);
+        var alive = reader.List(ReadNode);
+        var ring = ReadRing(ref reader);
+        var last = reader.Number();
+        var broken = ReadRing(ref reader);
+        var led = reader.Flag()
+            ? new View(ReadRing(ref reader) ?? default, reader.List(ReadMember), reader.List(ReadNode))
+            : null;
+        return new EngineMessage.Hello(
+            sender, number, heard, mutual, alive, ring, last, broken, led, IsLeaving: reader.Flag());
+    }
+
+    private static NodeList ReadNodes(ref WireReader reader)
+    {
+        var list = new NodeList
+        {
+            Revision = reader.Number(),
+            Port = (int)reader.Number(),
+            Heartbeat = new TimeSpan(reader.Number()),
+            LostAfter = new TimeSpan(reader.Number()),
+            LastId = reader.Node(),
+            Nodes = reader.List(ReadEngineNode),
+        };
+        if (NodeListChecks.Mistake(list) is { Length: > 0 } mistake)
+        {
+            reader.Fail(mistake);
+        }
+
+        return list;
+    }
+
+    private static EngineNode ReadEngineNode(ref WireReader reader) =>
+        new(reader.Node(), reader.Text(), (int)reader.Node(), reader.List(ReadAddress));
+
+    private static IPAddress ReadAddress(ref WireReader reader)
+    {
+        if (!IPAddress.TryParse(reader.Text(), out var address))
+        {
+            reader.Fail("an address that is none");
+        }
+
+        return address ?? IPAddress.None;
+    }
+
+    private static void Write(WireWriter writer, EngineNode node) =>
+        writer.Number(node.Id).Text(node.Name).Number(node.Votes)
+            .List(node.Addresses, (to, address) => to.Text(address.ToString()));
+
+    private static void Write(WireWriter writer, LinkMember member) =>
+        writer.Number(member.NodeId).Number(member.ProcessId);
+
+    private static void Write(WireWriter writer, RingId? ring)
+    {
+        writer.Flag(ring is not null);
+        if (ring is { } given)
+        {
+            writer.Number(given.Representative).Number(unchecked((long)given.Sequence));
+        }
+    }
+
+    private static void Write(WireWriter writer, MemberName name)
+    {
+        Write(writer, name.Program);
+        writer.Number(name.Start);
+    }
+
+    private static MemberName ReadName(ref WireReader reader) => new(ReadMember(ref reader), reader.Node());
+
+    private static uint ReadNode(ref WireReader reader) => reader.Node();
+
+    private static LinkMember ReadMember(ref WireReader reader) => new(reader.Node(), reader.Node());
+
+    private static RingId? ReadRing(ref WireReader reader) =>
+        reader.Flag() ? new RingId(reader.Node(), unchecked((ulong)reader.Number())) : null;
+}

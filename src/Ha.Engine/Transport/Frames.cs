@@ -1,0 +1,61 @@
+using System.Buffers.Binary;
+
+namespace Ha.Engine.Transport;
+
+/// <summary>Messages on a connection: length, number, bytes. A program counts its messages to another one: on several
+/// networks each comes several times, and only the first counts.</summary>
+internal static class Frames
+{
+    private const int HeaderBytes = 12;
+    private const int FirstBuffer = 4096;
+
+    /// <summary>A message with its header.</summary>
+    public static byte[] Of(long number, ReadOnlySpan<byte> message)
+    {
+        Must.Hold(message.Length <= EngineCodec.MaxBytes);
+        var frame = new byte[HeaderBytes + message.Length];
+        BinaryPrimitives.WriteInt32BigEndian(frame, message.Length);
+        BinaryPrimitives.WriteInt64BigEndian(frame.AsSpan(4), number);
+        message.CopyTo(frame.AsSpan(HeaderBytes));
+        return frame;
+    }
+
+    /// <summary>Reads until the other side ends the stream.</summary>
+    /// <exception cref="InvalidDataException">A frame is longer than any message.</exception>
+    public static async Task Read(Stream stream, Action<long, ReadOnlyMemory<byte>> take, CancellationToken cancel)
+    {
+        var buffer = new byte[FirstBuffer];
+        var filled = 0;
+        while (await stream.ReadAsync(buffer.AsMemory(filled), cancel).ConfigureAwait(false) is > 0 and var count)
+        {
+            filled += count;
+            var start = 0;
+            var needed = HeaderBytes;
+            while (filled - start >= HeaderBytes)
+            {
+                var length = BinaryPrimitives.ReadInt32BigEndian(buffer.AsSpan(start));
+                if (length is < 0 or > EngineCodec.MaxBytes)
+                {
+                    throw new InvalidDataException($"a message of {length} bytes; {EngineCodec.MaxBytes} at most are taken");
+                }
+
+                needed = HeaderBytes + length;
+                if (filled - start < needed)
+                {
+                    break;
+                }
+
+                take(
+                    BinaryPrimitives.ReadInt64BigEndian(buffer.AsSpan(start + 4)),
+                    buffer.AsSpan(start + HeaderBytes, length).ToArray());
+                start += needed;
+                needed = HeaderBytes;
+            }
+
+            filled -= start;
+            var next = needed <= buffer.Length ? buffer : new byte[needed];
+            buffer.AsSpan(start, filled).CopyTo(next);
+            buffer = next;
+        }
+    }
+}

@@ -1,0 +1,146 @@
+using System.Buffers.Binary;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using Ha.Actors.Messaging;
+
+namespace Ha.Engine.Transport;
+
+/// <summary>How two programs come to trust a connection: TLS 1.3, in which both show the cluster's key; then each says
+/// who it is.</summary>
+internal static class Handshake
+{
+    /// <summary>Longer than this none takes.</summary>
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+
+    // "HaE" and the version of what follows.
+    private const uint Magic = 0x48614501;
+    private const int Bytes = 16;
+
+    private static readonly TimeSpan s_keepAlive = TimeSpan.FromSeconds(1);
+
+    /// <summary>Makes a socket notice a host that is gone, and send at once.</summary>
+    public static void Prepare(Socket socket, TimeSpan lostAfter)
+    {
+        const int tcp = 6;
+        const int userTimeout = 18;
+        socket.NoDelay = true;
+        socket.SetRawSocketOption(tcp, userTimeout, BitConverter.GetBytes((int)lostAfter.TotalMilliseconds));
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        socket.SetSocketOption(
+            SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, (int)s_keepAlive.TotalSeconds);
+        socket.SetSocketOption(
+            SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, (int)s_keepAlive.TotalSeconds);
+    }
+
+    /// <summary>From the side that connects.</summary>
+    /// <param name="stream">The connection.</param>
+    /// <param name="key">The cluster's key.</param>
+    /// <param name="self">This program.</param>
+    /// <param name="wanted">Whom it means to reach.</param>
+    /// <param name="cancel">Ends it.</param>
+    /// <returns>Who answered.</returns>
+    public static async Task<LinkMember> Connect(
+        SslStream stream, ClusterKey key, LinkMember self, uint wanted, CancellationToken cancel)
+    {
+        await Secure(stream, key.Context, key.IsOurs, cancel).ConfigureAwait(false);
+        await stream.WriteAsync(Greeting(self, wanted), cancel).ConfigureAwait(false);
+        var (peer, _) = await ReadGreeting(stream, cancel).ConfigureAwait(false);
+        return peer.NodeId == wanted ? peer
+            : throw new InvalidDataException($"node {peer.NodeId} answers there, and not node {wanted}");
+    }
+
+    /// <summary>The part of TLS from the side that connects.</summary>
+    /// <param name="stream">The connection.</param>
+    /// <param name="shown">What it shows.</param>
+    /// <param name="isRight">Whether the other side's public key is the right one.</param>
+    /// <param name="cancel">Ends it.</param>
+    public static Task Secure(
+        SslStream stream, SslStreamCertificateContext shown, Func<byte[], bool> isRight, CancellationToken cancel) =>
+        stream.AuthenticateAsClientAsync(
+            new SslClientAuthenticationOptions
+            {
+                TargetHost = "ha",
+                ClientCertificateContext = shown,
+                EnabledSslProtocols = SslProtocols.Tls13,
+                CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+                AllowTlsResume = false,
+                RemoteCertificateValidationCallback = (_, certificate, _, _) =>
+                    PublicKeyOf(certificate) is { } publicKey && isRight(publicKey),
+            },
+            cancel);
+
+    /// <summary>The public key of a certificate; null when there is none.</summary>
+    public static byte[]? PublicKeyOf(X509Certificate? certificate) =>
+        (certificate as X509Certificate2)?.PublicKey.ExportSubjectPublicKeyInfo();
+
+    /// <summary>The part of TLS from the side that is called.</summary>
+    /// <param name="stream">The connection.</param>
+    /// <param name="key">The cluster's key.</param>
+    /// <param name="isInvited">Who else may come in.</param>
+    /// <param name="cancel">Ends it.</param>
+    /// <returns>The public key of a guest; null for a program that has the cluster's key.</returns>
+    public static async Task<byte[]?> Secure(
+        SslStream stream, ClusterKey key, Func<byte[], bool> isInvited, CancellationToken cancel)
+    {
+        byte[]? guest = null;
+        await stream.AuthenticateAsServerAsync(
+            new SslServerAuthenticationOptions
+            {
+                ServerCertificateContext = key.Context,
+                ClientCertificateRequired = true,
+                EnabledSslProtocols = SslProtocols.Tls13,
+                CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+                AllowTlsResume = false,
+                AllowRenegotiation = false,
+                RemoteCertificateValidationCallback = (_, certificate, _, _) =>
+                {
+                    var shown = PublicKeyOf(certificate);
+                    guest = shown is not null && !key.IsOurs(shown) && isInvited(shown) ? shown : null;
+                    return guest is not null || (shown is not null && key.IsOurs(shown));
+                },
+            },
+            cancel).ConfigureAwait(false);
+        return guest;
+    }
+
+    /// <summary>From the side that is called, when the connection is secure.</summary>
+    /// <returns>Who calls.</returns>
+    public static async Task<LinkMember> Accept(SslStream stream, LinkMember self, CancellationToken cancel)
+    {
+        var (peer, wanted) = await ReadGreeting(stream, cancel).ConfigureAwait(false);
+        await stream.WriteAsync(Greeting(self, peer.NodeId), cancel).ConfigureAwait(false);
+        return wanted == self.NodeId ? peer
+            : throw new InvalidDataException($"node {peer.NodeId} looks for node {wanted} here, and this is node {self.NodeId}");
+    }
+
+    /// <summary>Whether a failure is the word of a living kernel: it refused or ended the connection.</summary>
+    public static bool IsKernelsWord(Exception fault) => fault switch
+    {
+        SocketException socket => socket.SocketErrorCode is SocketError.ConnectionRefused
+            or SocketError.ConnectionReset or SocketError.Shutdown,
+        EndOfStreamException => true,
+        IOException { InnerException: { } inner } => IsKernelsWord(inner),
+        _ => false,
+    };
+
+    private static byte[] Greeting(LinkMember self, uint wanted)
+    {
+        var bytes = new byte[Bytes];
+        BinaryPrimitives.WriteUInt32BigEndian(bytes, Magic);
+        BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(4), wanted);
+        BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(8), self.NodeId);
+        BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(12), self.ProcessId);
+        return bytes;
+    }
+
+    private static async Task<(LinkMember Peer, uint Wanted)> ReadGreeting(SslStream stream, CancellationToken cancel)
+    {
+        var bytes = new byte[Bytes];
+        await stream.ReadExactlyAsync(bytes, cancel).ConfigureAwait(false);
+        uint Field(int at) => BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(at));
+        return Field(0) == Magic ? (new LinkMember(Field(8), Field(12)), Field(4))
+            : throw new InvalidDataException("it speaks another version: install the same version of ha on all hosts");
+    }
+}

@@ -1,0 +1,129 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using Ha.Actors.Replication;
+using Ha.Engine.Views;
+
+namespace Ha.Engine.Transport;
+
+/// <summary>How a host gets the nodes and the key of its cluster, over the engine's own port: it shows the secret of
+/// its token, and the other side shows the cluster's key.</summary>
+public static class JoinCall
+{
+    private const byte Thanks = 6;
+    private const int MostTries = 5;
+
+    /// <summary>Asks at all addresses of a token, one after another. A busy host ends the first calls, since it has no
+    /// time for them: who was not refused at once asks again.</summary>
+    /// <param name="token">The token.</param>
+    /// <param name="keep">Keeps what came; gives why it could not, or nothing.</param>
+    /// <param name="cancel">Ends it.</param>
+    /// <returns>Empty when it is kept; else what to do.</returns>
+    public static async Task<string> Ask(JoinToken token, Func<JoinGift, string> keep, CancellationToken cancel)
+    {
+        for (var tries = 1; ; tries++)
+        {
+            var began = TimeProvider.System.GetTimestamp();
+            var why = await AskOnce(token, keep, cancel).ConfigureAwait(false);
+            var wasQuick = TimeProvider.System.GetElapsedTime(began) < Handshake.Timeout * 0.9;
+            if (why.Length == 0 || tries == MostTries || wasQuick)
+            {
+                return why;
+            }
+        }
+    }
+
+    private static async Task<string> AskOnce(JoinToken token, Func<JoinGift, string> keep, CancellationToken cancel)
+    {
+        var why = "";
+        foreach (var door in token.Doors)
+        {
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+            limit.CancelAfter(Handshake.Timeout * 2);
+            try
+            {
+                return await Ask(token, door, keep, limit.Token).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is SocketException or OperationCanceledException)
+            {
+                why = $"nobody answers at {door}: is ha running there, and does a firewall let TCP port {door.Port} through?";
+            }
+            catch (AuthenticationException)
+            {
+                return $"{door} belongs to another cluster than the token";
+            }
+            catch (Exception e) when (e is IOException or InvalidDataException)
+            {
+                return $"{door} does not take the token: it is good once and for an hour; there, run ha node add {token.Node} for a new one";
+            }
+        }
+
+        return why;
+    }
+
+    /// <summary>Gives a guest what it came for.</summary>
+    /// <returns>True when it has it.</returns>
+    internal static async Task<bool> Answer(SslStream stream, JoinGift gift, CancellationToken cancel)
+    {
+        var writer = new WireWriter().Text(gift.Key).Bytes(EngineCodec.Encode(new EngineMessage.Nodes(gift.Nodes)));
+        await stream.WriteAsync(Frames.Of(1, writer.Written), cancel).ConfigureAwait(false);
+        var answer = new byte[1];
+        await stream.ReadExactlyAsync(answer, cancel).ConfigureAwait(false);
+        return answer[0] == Thanks;
+    }
+
+    private static async Task<string> Ask(
+        JoinToken token, IPEndPoint door, Func<JoinGift, string> keep, CancellationToken cancel)
+    {
+        using var key = ClusterKey.Of(token.Secret) ?? throw new InvalidDataException("no secret");
+        using var socket = new Socket(door.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(door, cancel).ConfigureAwait(false);
+        await using var stream = new SslStream(new NetworkStream(socket));
+        await Handshake.Secure(
+            stream, key.Context,
+            shown => CryptographicOperations.FixedTimeEquals(JoinToken.FingerprintOf(shown), token.Fingerprint), cancel)
+            .ConfigureAwait(false);
+        JoinGift? gift = null;
+        using var read = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        try
+        {
+            await Frames.Read(
+                stream,
+                (_, message) =>
+                {
+                    gift = Read(message.Span);
+                    read.Cancel();
+                },
+                read.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (gift is not null)
+        {
+            // That was all.
+        }
+
+        if (gift is null)
+        {
+            throw new InvalidDataException("no gift");
+        }
+
+        var error = keep(gift);
+        if (error.Length == 0)
+        {
+            await stream.WriteAsync(new[] { Thanks }, cancel).ConfigureAwait(false);
+        }
+
+        return error;
+    }
+
+    private static JoinGift? Read(ReadOnlySpan<byte> bytes)
+    {
+        var reader = new WireReader(bytes);
+        var key = reader.Text();
+        var nodes = reader.Bytes();
+        reader.End();
+        return reader.Error.Length == 0 && EngineCodec.TryDecode(nodes.Span, out var message, out _)
+            && message is EngineMessage.Nodes { List: var list } ? new JoinGift(list, key) : null;
+    }
+}

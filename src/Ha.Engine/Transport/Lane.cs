@@ -1,0 +1,289 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Threading.Channels;
+using Ha.Actors.Messaging;
+
+namespace Ha.Engine.Transport;
+
+/// <summary>The way from this program to another node: a connection on each network, kept up. All carry all messages,
+/// so that nothing is lost and nobody waits when one of them breaks.</summary>
+internal sealed class Lane(
+    MeshSettings settings, MeshPeer peer, ProgramRegister programs, IMeshEvents events, long firstNumber)
+{
+    // A node that takes nothing for so long has to begin anew: what it missed ends in a new view.
+    private const int MostWaitingBytes = 16 * 1024 * 1024;
+    private const int LargestWrite = 64 * 1024;
+
+    private static readonly TimeSpan s_shortestRetry = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_longestRetry = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _gate = new();
+    private readonly List<Path> _open = [];
+    private readonly SemaphoreSlim _wake = new(0, 1);
+    private readonly SortedDictionary<Standing, byte[]> _standing = [];
+    private long _number = firstNumber;
+    private string _said = "";
+
+    /// <summary>The number of the last message.</summary>
+    public long Number
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _number;
+            }
+        }
+    }
+
+    /// <summary>Keeps the connections up until it is cancelled.</summary>
+    public Task Run(CancellationToken cancel) =>
+        Task.WhenAll(peer.Addresses.Select((address, network) =>
+            Task.Run(() => Keep(address, network, cancel), CancellationToken.None)));
+
+    /// <summary>Hands a message to all connections; without one it is lost.</summary>
+    /// <param name="message">The message.</param>
+    /// <param name="standing">What is to be said again to each new connection.</param>
+    /// <returns>False without a connection.</returns>
+    public bool Send(byte[] message, Standing standing)
+    {
+        lock (_gate)
+        {
+            if (standing != Standing.None)
+            {
+                _standing[standing] = message;
+            }
+
+            if (_open.Count > 0)
+            {
+                var frame = Frames.Of(++_number, message);
+                _open.ForEach(path => path.Add(frame));
+            }
+
+            return _open.Count > 0;
+        }
+    }
+
+    /// <summary>The node has just called: it can be reached now.</summary>
+    public void Wake()
+    {
+        lock (_gate)
+        {
+            if (_open.Count == 0 && _wake.CurrentCount == 0)
+            {
+                _wake.Release();
+            }
+        }
+    }
+
+    /// <summary>Finds out whether the kernel of the node's host answers on any network.</summary>
+    public Task Ask(CancellationToken cancel) =>
+        Task.WhenAll(peer.Addresses.Select((address, network) => Ask(address, network, cancel)));
+
+    // From this node's own address on that network: it is what the others know it by.
+    private Socket NewSocket(IPEndPoint to, int network)
+    {
+        var socket = new Socket(to.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        if (network < settings.Listen.Count && settings.Listen[network].AddressFamily == to.AddressFamily)
+        {
+            try
+            {
+                socket.Bind(new IPEndPoint(settings.Listen[network].Address, 0));
+            }
+            catch (SocketException)
+            {
+                socket.Dispose();
+                throw;
+            }
+        }
+
+        return socket;
+    }
+
+    private async Task Ask(IPEndPoint address, int network, CancellationToken cancel)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(settings.LostAfter / 2);
+        try
+        {
+            using var socket = NewSocket(address, network);
+            await socket.ConnectAsync(address, limit.Token).ConfigureAwait(false);
+            events.OnAnswer(peer.Node, isEmpty: false);
+        }
+        catch (Exception e) when (e is SocketException or OperationCanceledException)
+        {
+            if (Handshake.IsKernelsWord(e))
+            {
+                events.OnAnswer(peer.Node, isEmpty: true);
+            }
+        }
+    }
+
+    private async Task Keep(IPEndPoint address, int network, CancellationToken cancel)
+    {
+        var retry = s_shortestRetry;
+        while (!cancel.IsCancellationRequested)
+        {
+            try
+            {
+                if (await Carry(address, network, cancel).ConfigureAwait(false))
+                {
+                    retry = s_shortestRetry;
+                }
+            }
+            catch (Exception e) when (e is SocketException or IOException or AuthenticationException
+                or InvalidDataException or OperationCanceledException or ObjectDisposedException)
+            {
+                Explain(address, e);
+                if (Handshake.IsKernelsWord(e))
+                {
+                    events.OnAnswer(peer.Node, isEmpty: true);
+                }
+            }
+
+            try
+            {
+                await _wake.WaitAsync(retry, cancel).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException)
+            {
+                return;
+            }
+
+            retry = retry * 2 < s_longestRetry ? retry * 2 : s_longestRetry;
+        }
+    }
+
+    // One connection from its beginning to its end.
+    private async Task<bool> Carry(IPEndPoint address, int network, CancellationToken cancel)
+    {
+        using var socket = NewSocket(address, network);
+        Handshake.Prepare(socket, settings.LostAfter);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(Handshake.Timeout);
+        await socket.ConnectAsync(address, limit.Token).ConfigureAwait(false);
+        await using var stream = new SslStream(new NetworkStream(socket));
+        var program = await Handshake.Connect(stream, settings.Key, settings.Self, peer.Node, limit.Token)
+            .ConfigureAwait(false);
+        _said = "";
+        programs.Open(program);
+        var isKernelsWord = false;
+        using var path = new Path(CancellationTokenSource.CreateLinkedTokenSource(cancel));
+        try
+        {
+            lock (_gate)
+            {
+                _open.Add(path);
+                foreach (var message in _standing.Values)
+                {
+                    path.Add(Frames.Of(++_number, message));
+                }
+            }
+
+            var first = await Task.WhenAny(path.Write(stream), Listen(stream, program, path.Cancel))
+                .ConfigureAwait(false);
+            isKernelsWord = first is { IsFaulted: true, Exception.InnerException: { } fault }
+                ? Handshake.IsKernelsWord(fault) : first.IsCompletedSuccessfully;
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                _open.Remove(path);
+            }
+
+            path.End();
+            programs.Close(program, isKernelsWord && !cancel.IsCancellationRequested);
+        }
+
+        return true;
+    }
+
+    // Nothing comes this way but the end, and before it the reason, where this node was removed.
+    private Task Listen(SslStream stream, LinkMember program, CancellationToken cancel) =>
+        Frames.Read(stream, (_, message) => events.OnMessage(program, message), cancel);
+
+    private void Explain(IPEndPoint address, Exception fault)
+    {
+        var why = fault switch
+        {
+            AuthenticationException => $"{address} has another key than this node: the file of the key must be the same on all nodes",
+            InvalidDataException => $"{address}: {fault.Message}",
+            _ => "",
+        };
+        if (why.Length > 0 && why != _said)
+        {
+            _said = why;
+            events.OnTrouble(why);
+        }
+    }
+
+    private sealed class Path(CancellationTokenSource ended) : IDisposable
+    {
+        private readonly Channel<byte[]> _frames = Channel.CreateUnbounded<byte[]>(
+            new UnboundedChannelOptions { SingleReader = true });
+
+        private long _waiting;
+
+        public CancellationToken Cancel => ended.Token;
+
+        public void Add(byte[] frame)
+        {
+            if (Interlocked.Add(ref _waiting, frame.Length) > MostWaitingBytes)
+            {
+                End();
+                return;
+            }
+
+            _frames.Writer.TryWrite(frame);
+        }
+
+        public void End()
+        {
+            _frames.Writer.TryComplete();
+            ended.Cancel();
+        }
+
+        // What waits together goes out together.
+        public async Task Write(SslStream stream)
+        {
+            var buffer = new MemoryStream();
+            while (await _frames.Reader.WaitToReadAsync(ended.Token).ConfigureAwait(false))
+            {
+                while (buffer.Length < LargestWrite && _frames.Reader.TryRead(out var frame))
+                {
+                    buffer.Write(frame);
+                }
+
+                await stream.WriteAsync(buffer.GetBuffer().AsMemory(0, (int)buffer.Length), ended.Token)
+                    .ConfigureAwait(false);
+                Interlocked.Add(ref _waiting, -buffer.Length);
+                buffer.SetLength(0);
+                if (buffer.Capacity > LargestWrite)
+                {
+                    buffer.Capacity = 0;
+                }
+            }
+        }
+
+        public void Dispose() => ended.Dispose();
+    }
+}
+
+/// <summary>What holds until the next of its kind is said: a new connection begins with it.</summary>
+internal enum Standing
+{
+    /// <summary>Said once.</summary>
+    None,
+
+    /// <summary>The list of nodes.</summary>
+    Nodes,
+
+    /// <summary>A hello.</summary>
+    Hello,
+
+    /// <summary>Where the program belongs.</summary>
+    Belongs,
+}

@@ -1,0 +1,258 @@
+using System.Globalization;
+using Ha.Actors.Replication;
+using Ha.Api.Replies;
+using Ha.Hocon;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents.BuiltIn;
+
+namespace Ha.Node.Events;
+
+/// <summary>What happened, as events for people: made from the committed changes, so that every node tells the same
+/// story.
+/// </summary>
+internal sealed class EventLog
+{
+    /// <summary>How many events are kept in memory.</summary>
+    public const int Limit = 10_000;
+
+    /// <summary>Events of one change have numbers of their own, which are the same on every node and after every start:
+    /// the change's place in the log times this, and on from there.</summary>
+    public const long NumbersOfChange = 10_000;
+
+    private readonly Lock _gate = new();
+    private readonly Queue<EventReply> _events = new();
+    private long _last;
+    private readonly EventTimes _times = new();
+    private readonly MemberNews _members = new();
+
+    // What this node had to tell before it knew of any change, and so how far the numbers are.
+    private readonly Queue<(EventReply Item, DateTimeOffset At)> _early = new();
+
+    /// <summary>Events with a number above <paramref name="after"/>, oldest first.</summary>
+    public IReadOnlyList<EventReply> After(long after)
+    {
+        lock (_gate)
+        {
+            return [.. _events.Where(item => item.Number > after)];
+        }
+    }
+
+    /// <summary>One sentence about a change that somebody made, for the journal.</summary>
+    public static string Words(string principal, CibChange change) =>
+        EventsOf(new CommittedChange(0, 0, "", principal, change, "")).FirstOrDefault()?.Text
+            ?? $"{principal}: {(change is CibChange.SetAttribute set ? Words(set) : change.GetType().Name)}";
+
+    /// <summary>Adds what committed changes mean.</summary>
+    /// <param name="changes">The changes.</param>
+    /// <param name="at">The time of day. Older changes, which a node reads again when it starts, keep their own.</param>
+    /// <param name="before">The status before them; null for one that nobody knows.</param>
+    /// <param name="behind">How far the cluster's clock is behind the time of day.</param>
+    public void Add(
+        ValueList<CommittedChange> changes, DateTimeOffset at, Status? before = null, TimeSpan behind = default)
+    {
+        lock (_gate)
+        {
+            _members.Begin(before ?? Status.Empty, changes);
+            foreach (var committed in changes.Where(committed => committed.Refusal.Length == 0))
+            {
+                var happened = _times.Of(committed.Change, at, behind);
+                _last = Math.Max(_last, (committed.Index * NumbersOfChange) - 1);
+                var items = EventsOf(committed)
+                    .Concat(_members.Of(committed.Change).Select(news => New("member", news.Text) with { Node = news.Node }));
+                foreach (var item in items.Take((int)NumbersOfChange))
+                {
+                    var (who, why) = (EventOrigin.WhoOf(committed), EventOrigin.ReasonOf(committed.Change));
+                    Add(item with { Who = who, Why = why }, happened);
+                }
+            }
+
+            while (_last > 0 && _early.TryDequeue(out var early))
+            {
+                Add(early.Item, early.At);
+            }
+        }
+    }
+
+    /// <summary>Takes note of who came and went before this program began. The events of that time are in the history.
+    /// </summary>
+    public void Remember(ValueList<CommittedChange> changes, Status before)
+    {
+        lock (_gate)
+        {
+            _members.Begin(before, changes);
+            foreach (var committed in changes.Where(committed => committed.Refusal.Length == 0))
+            {
+                _members.Of(committed.Change);
+            }
+        }
+    }
+
+    /// <summary>Adds what only this node has to tell.</summary>
+    public void Add(string kind, string text, DateTimeOffset at)
+    {
+        lock (_gate)
+        {
+            if (_last > 0)
+            {
+                Add(New(kind, text), at);
+            }
+            else
+            {
+                _early.Enqueue((New(kind, text), at));
+            }
+        }
+    }
+
+    /// <summary>Adds what other nodes told of a time when this one was away, where that lies between what is here.
+    /// </summary>
+    public void Learn(IEnumerable<EventReply> told)
+    {
+        lock (_gate)
+        {
+            var known = _events.Select(item => item.Number).ToHashSet();
+            var missing = told.Where(item => _events.TryPeek(out var first) && item.Number > first.Number
+                && item.Number < _last && !known.Contains(item.Number)).ToList();
+            if (missing.Count > 0)
+            {
+                var all = _events.Concat(missing).OrderBy(item => item.Number).TakeLast(Limit).ToList();
+                _events.Clear();
+                all.ForEach(_events.Enqueue);
+            }
+        }
+    }
+
+    private void Add(EventReply item, DateTimeOffset at)
+    {
+        _events.Enqueue(item with { Number = ++_last, At = ReplyTime.Of(at) });
+        if (_events.Count > Limit)
+        {
+            _events.Dequeue();
+        }
+    }
+
+    private static string Shown(ValueList<NameValue> attributes) =>
+        string.Join(", ", attributes.Select(pair => $"{pair.Name} = {pair.Value ?? "none"}"));
+
+    private static IEnumerable<EventReply> EventsOf(CommittedChange committed) => committed.Change switch
+    {
+        CibChange.SetConfiguration set => [New("config", $"{committed.Principal} applied a configuration{Because(set.Reason)}")],
+        CibChange.SetAttribute set when set.IsPermanent =>
+            [New("config", $"{committed.Principal} {Words(set)}{Because(set.Reason)}") with { Node = set.Node }],
+        CibChange.SetAttribute { Value: { } said } set
+            when AgentAttributes.ResourceOfFailover(set.Name, BuiltInAgents.Catalog.Types) is { } resource =>
+            [New("op", $"{resource} on {set.Node} {said}") with { Node = set.Node, Resource = resource }],
+        CibChange.SetMeta set =>
+            [New("config", $"{committed.Principal} set {set.Name} of {set.ResourceId} to {Shown(set.Name, set.Value) ?? "its default"}{Because(set.Reason)}")
+                with { Resource = set.ResourceId }],
+        CibChange.SetProperty set =>
+            [New("config", $"{committed.Principal} set {set.Name} to {Shown(set.Name, set.Value) ?? "its default"}{Because(set.Reason)}")],
+        CibChange.SetTicket set =>
+            [New("config", $"{committed.Principal} set of ticket {set.Id}: {Shown(set.Attributes)}{Because(set.Reason)}")],
+        CibChange.RequestMove move =>
+            [New("config", $"{committed.Principal} moves {move.ResourceId}{(move.ToNode is null ? " away" : $" to {move.ToNode}")}{Because(move.Reason)}")
+                with { Resource = move.ResourceId }],
+        CibChange.Cleanup cleanup =>
+            [New("config", $"{committed.Principal} cleaned up {cleanup.ResourceId ?? "all failures"}{Because(cleanup.Reason)}")
+                with { Resource = cleanup.ResourceId ?? "" }],
+        CibChange.ForgetFailures forget => [OfForgotten(forget)],
+        CibChange.StartEpoch start =>
+            [New("member", $"epoch {start.Epoch}: {string.Join(", ", start.Members.Select(member => member.Node))}; coordinator {start.Coordinator}")],
+        CibChange.ReportNode => [],
+        CibChange.LeaveNode leave => [New("member", $"{leave.Node} left cleanly") with { Node = leave.Node }],
+        CibChange.RequestFencing request =>
+            [New("fence", $"fencing of {request.Record.Target} requested: {request.Record.Reason}") with { Node = request.Record.Target }],
+        CibChange.RecordFencing { State: FencingState.Succeeded } done =>
+            [New("fence", $"fencing done by {done.Device} ({done.RequestId})")],
+        CibChange.RecordFencing done => [New("fence", $"fencing failed: {done.Error} ({done.RequestId})")],
+        CibChange.ConfirmOff confirm =>
+            [New("fence", $"{confirm.Person} vouches that {confirm.Node} is off") with { Node = confirm.Node }],
+        _ => OfOperations(committed.Change),
+    };
+
+    // Whoever started it: when two copies are stopped, this says where the second one came from.
+    private static bool IsFoundRunning(CibChange.RecordResult result) => result is
+    {
+        Failure: null,
+        Entry: { Operation: "monitor", Status: OperationStatus.Done, ExitCode: 0 or 8 } entry,
+    } && entry.Interval == TimeSpan.Zero;
+
+    private static bool IsWorthTelling(CibChange.RecordResult result) =>
+        result.Failure is not null || result.Entry is { Operation: not "monitor" };
+
+    private static EventReply OfResult(CibChange.RecordResult result)
+    {
+        var entry = result.Entry;
+        var seconds = (entry.ExecTimeMs / 1000.0).ToString("0.000", CultureInfo.InvariantCulture);
+        var end = result.Failure is null
+            ? $"ok {seconds}s"
+            : $"failed: {(entry.Status == OperationStatus.Timeout ? "timed out" : $"exit code {entry.ExitCode}")}"
+                + (entry.ExitReason.Length > 0 ? $", {entry.ExitReason}" : "");
+        var parts = entry.TransitionKey.Split(':');
+        return New("op", $"{entry.Operation} {result.ResourceId} on {result.Node} {end}") with
+        {
+            Node = result.Node,
+            Resource = result.ResourceId,
+            Transition = parts.Length > 3 ? parts[3] : "",
+        };
+    }
+
+    private static IEnumerable<EventReply> OfOperations(CibChange change) => change switch
+    {
+        CibChange.RecordIntent intent => intent.Operations
+            .Where(operation => operation.Entry.Interval == TimeSpan.Zero && operation.Entry.Operation != "monitor")
+            .Select(operation => New("plan", $"{operation.Entry.Operation} {operation.ResourceId} on {operation.Node}") with
+            {
+                Node = operation.Node,
+                Resource = operation.ResourceId,
+                Transition = intent.TransitionId,
+            }),
+        CibChange.RecordResult result when IsFoundRunning(result) =>
+            [New("op", $"{result.ResourceId} was found running on {result.Node}") with
+            {
+                Node = result.Node,
+                Resource = result.ResourceId,
+            }],
+        CibChange.RecordResult result when IsWorthTelling(result) => [OfResult(result)],
+        CibChange.TakeRole take =>
+            [New("op", $"{take.ResourceId} became active on {take.Node} by itself: {take.Reason}") with
+            {
+                Node = take.Node,
+                Resource = take.ResourceId,
+            }],
+        _ => [],
+    };
+
+    private static EventReply OfForgotten(CibChange.ForgetFailures forget) =>
+        New("op", $"earlier failures of {forget.ResourceId} on {forget.Node} count no more") with
+        {
+            Node = forget.Node,
+            Resource = forget.ResourceId,
+        };
+
+    private static string Words(CibChange.SetAttribute set) => (set.Name, set.Value) switch
+    {
+        ("standby", null) => $"undrained {set.Node}",
+        ("standby", _) => $"drained {set.Node}",
+        ("maintenance", null) => $"ended maintenance of {set.Node}",
+        ("maintenance", _) => $"put {set.Node} into maintenance",
+        _ => $"set {set.Name} of {set.Node} to {Shown(set.Name, set.Value) ?? "nothing"}",
+    };
+
+    private static string? Shown(string name, string? value) =>
+        value is null ? null : SecretChecks.Shown(name, value);
+
+    private static string Because(string reason) => reason.Length == 0 ? "" : $" \"{reason}\"";
+
+    private static EventReply New(string kind, string text) => new()
+    {
+        Number = 0,
+        At = "",
+        Kind = kind,
+        Transition = "",
+        Node = "",
+        Resource = "",
+        Text = PlainText.Line(text),
+        Cause = "",
+    };
+}

@@ -1,0 +1,59 @@
+using Ha.Api.Replies;
+using Ha.History;
+using Ha.InformationBase.Model;
+using Ha.Node.Api;
+
+namespace Ha.Node.Events;
+
+/// <summary>The cluster's state at a moment of the past.</summary>
+/// <param name="Cib">The state; null where nobody here knows it.</param>
+/// <param name="Trouble">Why not; empty where it is known.</param>
+internal sealed record PastState(Cib? Cib, string Trouble)
+{
+    /// <summary>Finds it in a node's history: the last whole state before the moment, and the changes since.</summary>
+    /// <remarks>The order of the changes counts, not the date of each: a host that was away reads several at once, and
+    /// not all say when they were made.</remarks>
+    public static async Task<PastState> At(INodeGateway node, DateTimeOffset moment, CancellationToken cancel)
+    {
+        var found = await node.Past(
+            PastStreams.Steps, new HistoryQuery { Max = 1, IsWanted = item => item.At <= moment }, cancel)
+            .ConfigureAwait(false);
+        var below = found.Items is [var latest] ? latest.Number + 1 : 0;
+        if (below > 0)
+        {
+            found = await node.Past(
+                PastStreams.Steps,
+                new HistoryQuery { Max = 1, Below = below, IsWanted = item => item is PastStep { IsWhole: true } },
+                cancel).ConfigureAwait(false);
+        }
+
+        if (found.Items is not [PastStep { IsWhole: true } whole])
+        {
+            return new PastState(null, found.Trouble.Length > 0
+                ? found.Trouble
+                : $"the history of {node.View.Self} does not go back to {ReplyTime.Of(moment)}; ask another node, "
+                    + "which may have been there");
+        }
+
+        var changes = await node.Past(
+            PastStreams.Steps, new HistoryQuery { Max = int.MaxValue, Above = whole.Number, Below = below }, cancel)
+            .ConfigureAwait(false);
+        return changes.Trouble.Length > 0
+            ? new PastState(null, changes.Trouble)
+            : Play(whole, changes.Items.OfType<PastStep>());
+    }
+
+    private static PastState Play(PastStep whole, IEnumerable<PastStep> changes)
+    {
+        var player = new StepPlayer();
+        player.Play(whole);
+
+        // A missing change ends it: what follows rests on it.
+        foreach (var step in changes.TakeWhile(player.IsNext))
+        {
+            player.Play(step);
+        }
+
+        return player.Trouble.Length > 0 ? new PastState(null, player.Trouble) : new PastState(player.Cib, "");
+    }
+}

@@ -1,0 +1,187 @@
+using Ha.Actors.Replication;
+using Ha.Cli.CrmTools;
+using Ha.InformationBase.Model;
+using Ha.Policy;
+
+namespace Ha.Node.Metrics;
+
+/// <summary>The cluster under the names of ha_cluster_exporter, so that dashboards and rules that were made for it go
+/// on. Source: its documentation, doc/metrics.md. Left out are disks of sbd and DRBD, which have exporters of their
+/// own, and the state of corosync's rings, which this program does not know.</summary>
+internal static class ExporterSamples
+{
+    private static readonly Metric s_nodes = new(
+        "ha_cluster_pacemaker_nodes", "1 for each status that a node is in, 0 for the others");
+
+    private static readonly Metric s_attributes = new("ha_cluster_pacemaker_node_attributes", "1 for each attribute");
+
+    private static readonly Metric s_resources = new(
+        "ha_cluster_pacemaker_resources", "1 for each status that a resource is in, 0 for the others");
+
+    private static readonly Metric s_failCounts = new("ha_cluster_pacemaker_fail_count", "Failures that count");
+
+    private static readonly Metric s_thresholds = new(
+        "ha_cluster_pacemaker_migration_threshold", "After so many failures a node is banned");
+
+    private static readonly Metric s_constraints = new(
+        "ha_cluster_pacemaker_location_constraints", "Their scores");
+
+    private static readonly Metric s_changed = new(
+        "ha_cluster_pacemaker_config_last_change", "When the configuration changed, in seconds since 1970");
+
+    private static readonly Metric s_fencing = new(
+        "ha_cluster_pacemaker_stonith_enabled", "1 where nodes may be fenced");
+
+    private static readonly Metric s_maintenance = new(
+        "ha_cluster_pacemaker_maintenance_mode_enabled", "1 while the whole cluster is in maintenance");
+
+    private static readonly Metric s_quorate = new("ha_cluster_corosync_quorate", "1 with quorum");
+    private static readonly Metric s_votes = new("ha_cluster_corosync_quorum_votes", "Votes, by type");
+    private static readonly Metric s_memberVotes = new("ha_cluster_corosync_member_votes", "Votes of each member");
+
+    /// <summary>All of them.</summary>
+    public static IReadOnlyList<Metric> All { get; } =
+    [
+        s_nodes, s_attributes, s_resources, s_failCounts, s_thresholds, s_constraints, s_changed, s_fencing,
+        s_maintenance, s_quorate, s_votes, s_memberVotes,
+    ];
+
+    /// <summary>What a node knows. Without an epoch that is whether it has quorum.</summary>
+    /// <param name="view">The committed state.</param>
+    /// <param name="plan">The plan for it.</param>
+    /// <param name="changedAt">When the configuration was made current; null where nobody knows.</param>
+    public static MetricBoard Of(ReplicaView view, Plan plan, DateTimeOffset? changedAt)
+    {
+        var (board, cib) = (new MetricBoard(), view.Cib);
+        board.Add(s_quorate, view.Epoch is EpochState.Active or EpochState.Inactive { IsQuorate: true });
+        if (!view.IsActive)
+        {
+            return board;
+        }
+
+        board.Add(s_fencing, cib.Configuration.IsFencingEnabled);
+        board.Add(s_maintenance, Ha.Api.Views.StatusView.IsPaused(cib));
+        if (changedAt is { } at)
+        {
+            board.Add(s_changed, at.ToUnixTimeSeconds());
+        }
+
+        AddVotes(board, view);
+        foreach (var node in plan.Nodes)
+        {
+            AddNode(board, node, cib);
+        }
+
+        foreach (var resource in cib.Configuration.Resources)
+        {
+            AddResource(board, resource, plan, cib);
+        }
+
+        foreach (var location in cib.Configuration.Constraints.OfType<LocationConstraint>())
+        {
+            if (location is { Resource: { } resource, Node: { } node, Score: { } text }
+                && Score.TryParse(text, out var score))
+            {
+                board.Add(
+                    s_constraints, NumberOf(score), ("constraint", location.Id), ("node", node), ("resource", resource),
+                    ("role", location.Role?.ToLowerInvariant() ?? ""));
+            }
+        }
+
+        return board;
+    }
+
+    private static double NumberOf(Score score) =>
+        score.IsBan ? double.NegativeInfinity : score.IsInfinity ? double.PositiveInfinity : score.Value;
+
+    private static void AddVotes(MetricBoard board, ReplicaView view)
+    {
+        var voters = view.Cib.Configuration.Nodes.Where(node => node.Kind == NodeKind.Member).ToList();
+        var members = voters.Where(node => ClusterTools.IsMember(view.Cib, node.Name)).ToList();
+        var expected = voters.Sum(node => node.Votes);
+        board.Add(s_votes, expected, ("type", "expected_votes"));
+        board.Add(s_votes, expected, ("type", "highest_expected"));
+        board.Add(s_votes, members.Sum(node => node.Votes), ("type", "total_votes"));
+        board.Add(s_votes, (expected / 2) + 1, ("type", "quorum"));
+        foreach (var node in members)
+        {
+            board.Add(
+                s_memberVotes, node.Votes, ("node_id", node.Id), ("node", node.Name), ("local", node.Name == view.Self ? "true" : "false"));
+        }
+    }
+
+    private static void AddNode(MetricBoard board, NodePlan node, Cib cib)
+    {
+        var state = cib.Status.Find(node.Name);
+        foreach (var (status, isSo) in ((string, bool)[])
+        [
+            ("online", node.IsOnline), ("standby", node.IsStandby), ("standby_onfail", node.Code == Cause.OnFailStandby),
+            ("maintenance", node.IsMaintenance), ("pending", node.IsPending), ("unclean", node.IsUnclean),
+            ("shutdown", node.IsShuttingDown), ("expected_up", state?.Expected == "member"),
+            ("dc", cib.FindCoordinator()?.Name == node.Name),
+        ])
+        {
+            board.Add(
+                s_nodes, isSo, ("node", node.Name), ("type", state?.IsRemote is true ? "remote" : "member"), ("status", status));
+        }
+
+        var configured = cib.Configuration.Nodes.FirstOrDefault(found => found.Name == node.Name);
+        foreach (var pair in (configured?.Attributes ?? []).Concat(state?.Attributes ?? [])
+            .SelectMany(set => set.Values)
+            .Where(pair => !pair.Name.StartsWith('#') && !pair.Name.StartsWith("fail-count-", StringComparison.Ordinal)
+                && !pair.Name.StartsWith("last-failure-", StringComparison.Ordinal))
+            .DistinctBy(pair => pair.Name))
+        {
+            board.Add(s_attributes, 1, ("node", node.Name), ("name", pair.Name), ("value", pair.Value ?? ""));
+        }
+    }
+
+    private static void AddResource(MetricBoard board, Resource top, Plan plan, Cib cib)
+    {
+        var all = ResourceTree.Of(top).ToList();
+        var threshold = all.Select(one => one.Meta.Winner("migration-threshold"))
+            .FirstOrDefault(value => value is not null)
+            ?? cib.Configuration.ResourceDefaults.Winner("migration-threshold") ?? "INFINITY";
+        foreach (var primitive in all.OfType<Primitive>())
+        {
+            if (plan.Resources.FirstOrDefault(found => found.Id == primitive.Id) is not { } known)
+            {
+                continue;
+            }
+
+            foreach (var node in known.ActiveOn.DefaultIfEmpty(""))
+            {
+                AddStates(board, primitive, known, node, (top is Group ? top.Id : "", top is Clone ? top.Id : ""));
+            }
+
+            foreach (var state in cib.Status.Nodes.Where(state => state.History.Any(history =>
+                history.ResourceId.Split(':')[0] == primitive.Id)))
+            {
+                board.Add(
+                    s_thresholds, Score.TryParse(threshold, out var limit) ? limit.Value : 0, ("node", state.Name),
+                    ("resource", primitive.Id));
+                board.Add(
+                    s_failCounts, ClusterSamples.FailCountOf(state, primitive.Id), ("node", state.Name), ("resource", primitive.Id));
+            }
+        }
+    }
+
+    private static void AddStates(
+        MetricBoard board, Primitive primitive, ResourcePlan known, string node, (string Group, string Clone) whole)
+    {
+        var role = node.Length == 0 ? "stopped"
+            : known.PromotedOn.Contains(node) ? "promoted"
+            : known.PromotedOn.IsEmpty ? "started" : "unpromoted";
+        foreach (var (status, isSo) in ((string, bool)[])
+        [
+            ("active", node.Length > 0), ("orphaned", known.Code == Cause.Removed), ("blocked", known.IsBlocked),
+            ("failed", known.FailedOn.Contains(node)), ("failure_ignored", false),
+        ])
+        {
+            board.Add(
+                s_resources, isSo, ("node", node), ("resource", primitive.Id), ("role", role),
+                ("managed", known.IsManaged ? "true" : "false"), ("status", status),
+                ("agent", primitive.Agent?.ToString() ?? ""), ("group", whole.Group), ("clone", whole.Clone));
+        }
+    }
+}

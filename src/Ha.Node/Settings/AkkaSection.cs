@@ -1,0 +1,98 @@
+using System.Text.RegularExpressions;
+using Akka.Configuration;
+using Ha.Hocon;
+
+namespace Ha.Node.Settings;
+
+/// <summary>The <c>akka</c> section of a node's file. Akka itself would find a mistake in it late, or never: so each
+/// name must be one of its reference configuration, and each value like the one there.</summary>
+internal static partial class AkkaSection
+{
+    // What the node rests on, and what to write instead.
+    private static readonly (string Name, string Instead)[] s_fixed =
+    [
+        ("loggers", "the log goes to the journal"),
+        ("stdout-logger-class", "the log goes to the journal"),
+        ("loglevel", "write log-level = debug, outside of this section"),
+        ("stdout-loglevel", "write log-level = debug, outside of this section"),
+        ("scheduler", "the node has its own"),
+        ("actor.provider", "the node has its own"),
+        ("actor.guardian-supervisor-strategy", "the node ends when an actor fails"),
+        ("actor.default-mailbox.mailbox-type", "the node has its own"),
+        ("coordinated-shutdown.exit-clr", "the node ends by its own rules"),
+        ("coordinated-shutdown.run-by-clr-shutdown-hook", "the node ends by its own rules"),
+        ("coordinated-shutdown.run-by-actor-system-terminate", "the node ends by its own rules"),
+        ("coordinated-shutdown.terminate-actor-system", "the node ends by its own rules"),
+    ];
+
+    private static readonly string[] s_switches = ["on", "off", "true", "false", "yes", "no"];
+
+    /// <summary>Checks the section.</summary>
+    /// <returns>It as HOCON; empty where nothing is in it.</returns>
+    public static string Read(HoconObject section, DiagnosticList diagnostics)
+    {
+        if (section.Fields.Count == 0)
+        {
+            return "";
+        }
+
+        Check(section, "", ConfigurationFactory.Default().GetConfig("akka"), diagnostics);
+        return HoconWriter.Document(HoconWriter.Object([("akka", section)]));
+    }
+
+    private static void Check(HoconObject section, string above, Config known, DiagnosticList diagnostics)
+    {
+        foreach (var field in section.Fields)
+        {
+            var name = above + field.Name;
+            var model = ModelOf(name);
+            if (s_fixed.FirstOrDefault(one => one.Name == name) is { Instead: { } instead })
+            {
+                diagnostics.Error("HA3006", field.At, $"'akka.{name}' is not to be changed", instead);
+            }
+            else if (field.Name.Contains('.', StringComparison.Ordinal) || !known.HasPath(model))
+            {
+                diagnostics.Error(
+                    "HA3007", field.At, $"Akka has no setting 'akka.{name}'",
+                    "its reference configuration has all names: https://getakka.net/articles/configuration/akka.html");
+            }
+            else if (field.Value is HoconObject inner && known.GetValue(model).IsObject())
+            {
+                Check(inner, name + ".", known, diagnostics);
+            }
+            else if (Wrong(field.Value, known.GetValue(model), name) is { } wrong)
+            {
+                diagnostics.Error("HA3008", field.Value.At, $"'akka.{name}' is {wrong}");
+            }
+        }
+    }
+
+    // Every phase may have its own time.
+    private static string ModelOf(string name) =>
+        name.StartsWith("coordinated-shutdown.phases.", StringComparison.Ordinal)
+        && name.EndsWith(".timeout", StringComparison.Ordinal) ? "coordinated-shutdown.default-phase-timeout" : name;
+
+    private static string? Wrong(HoconValue value, Akka.Configuration.Hocon.HoconValue before, string name)
+    {
+        if (before.IsObject() || before.IsArray() || value is not HoconScalar { IsNull: false } scalar)
+        {
+            return before.IsArray() && value is HoconArray ? null
+                : $"{value.Kind}; write {(before.IsObject() ? "names and values in braces" : before.IsArray() ? "a list" : $"a value such as {before.GetString()}")}";
+        }
+
+        var (text, usual) = (scalar.Text, before.GetString() ?? "");
+        var isSwitch = s_switches.Contains(text, StringComparer.Ordinal);
+        var isRight = s_switches.Contains(usual, StringComparer.Ordinal) ? isSwitch
+            : Number().IsMatch(usual) ? Number().IsMatch(text) || (isSwitch && name == "log-dead-letters")
+            : !IsDuration(usual) || IsDuration(text);
+        return isRight ? null : $"'{text}'; write a value such as {usual}";
+    }
+
+    private static bool IsDuration(string text) => text == "infinite" || Duration().IsMatch(text);
+
+    [GeneratedRegex(@"^-?[0-9]+(\.[0-9]+)?$")]
+    private static partial Regex Number();
+
+    [GeneratedRegex(@"^[0-9]+(\.[0-9]+)? ?(ns|us|ms|s|m|h|d|[a-z]*seconds?|minutes?|hours?|days?)$")]
+    private static partial Regex Duration();
+}

@@ -1,0 +1,258 @@
+using System.Globalization;
+using System.Net;
+using System.Text;
+using Ha.History;
+using Ha.Hocon;
+using Ha.InformationBase.ConfigFile;
+
+namespace Ha.Node.Settings;
+
+/// <summary>/etc/ha/node.conf: what is set for one node. What belongs to the whole cluster is refused here, so that no
+/// two nodes can disagree about it.</summary>
+internal static class NodeFile
+{
+    /// <summary>Where it is.</summary>
+    public const string DefaultPath = "/etc/ha/node.conf";
+
+    private const int MaxCount = 10_000_000;
+
+    private static readonly Key[] s_keys =
+    [
+        new("name", "This node's name, as in nodes.conf or corosync.conf", "the host's name", Kind.Name,
+            (settings, value) => settings with { Name = value }),
+        new("engine", "What carries the cluster: embedded, or corosync; auto is corosync where /etc/corosync/corosync.conf "
+            + "stands", "auto", Kind.Engine,
+            (settings, value) => settings with { Engine = value }),
+        new("nodes-file", "The embedded engine's nodes, the same file on all of them", NodesFile.DefaultPath, Kind.Path,
+            (settings, value) => settings with { NodesFile = value }),
+        new("key-file", "The embedded engine's key, the same on all nodes", "/etc/ha/cluster.key", Kind.Path,
+            (settings, value) => settings with { KeyFile = value }),
+        new("state-folder", "Where the cluster's log and this node's history are kept", "/var/lib/ha", Kind.Path,
+            (settings, value) => settings with { StateFolder = value }),
+        new("history-events", "How many events this node keeps, for ha events: 100,000 take about 30 MB of disk; 0 keeps "
+            + "none beyond the program's end", "100000", Kind.Count,
+            (settings, value) => settings with { HistoryEvents = int.Parse(value, CultureInfo.InvariantCulture) }),
+        new("history-database", "A database on a server that keeps them instead of a file in the state folder, such as "
+            + "postgresql://USER@HOST/DATABASE or mariadb://USER@HOST/DATABASE; the nodes of a cluster may share it", "none",
+            Kind.Database, (settings, value) => settings with { HistoryDatabase = value == "none" ? null : new Uri(value) }),
+        new("history-password", "Where its password is found, such as secret://NAME, kept by ha secret set NAME", "none",
+            Kind.Secret, (settings, value) => settings with { HistoryPassword = value == "none" ? null : value }),
+        new("socket", "Where the command line finds the node", "/run/ha/api.sock", Kind.Path,
+            (settings, value) => settings with { Socket = value }),
+        new("ocf-root", "OCF_ROOT: the folder above resource.d", "/usr/lib/ocf", Kind.Path,
+            (settings, value) => settings with { OcfRoot = value }),
+        new("init-folder", "Where init scripts are", "/etc/init.d", Kind.Path,
+            (settings, value) => settings with { InitFolder = value }),
+        new("fence-folder", "Where fence agents are", "/usr/sbin", Kind.Path,
+            (settings, value) => settings with { FenceFolder = value }),
+        new("tool-folder", "Where the helper commands for agents are linked", "/run/ha/tools", Kind.Path,
+            (settings, value) => settings with { ToolFolder = value }),
+        new("allow-plaintext-ring", "Go on although corosync does not encrypt: anyone on its network can then command "
+            + "the cluster", "false", Kind.Boolean,
+            (settings, value) => settings with { AllowPlaintextRing = HoconUnits.Boolean(value) == true }),
+        new("log-level", "info, or debug: messages, too", "info", Kind.LogLevel,
+            (settings, value) => settings with { Debug = value == "debug" }),
+        new("leave-timeout", "How long the program waits, when it is told to end, while nothing is under way: an "
+            + "operation has its own time-out", "2m", Kind.Duration,
+            (settings, value) => settings with { LeaveTimeout = DurationOf(value) }),
+        new("akka", "Settings of the actors, by the names of Akka.NET's reference configuration, such as "
+            + "akka.actor.default-dispatcher.throughput", "{}", Kind.Section,
+            (settings, value) => settings with { Akka = value }),
+        new("watchdog", "A device such as /dev/watchdog, that restarts this host when the program hangs or is killed, or "
+            + "when the node has lost the others and something still runs here", "none", Kind.Device,
+            (settings, value) => settings with { Watchdog = value == "none" ? null : value }),
+        new("watchdog-timeout", "The watchdog's time, 2s at least; a node that has lost the others may try to stop for as "
+            + "long before", "10s", Kind.Duration,
+            (settings, value) => settings with { WatchdogTimeout = DurationOf(value) }),
+        new("metrics.listen", "Where Prometheus can read this node's metrics, such as \"127.0.0.1:9664\": at /metrics, for "
+            + "whoever reaches the address", "none", Kind.Listener,
+            (settings, value) => settings with
+            {
+                Metrics = settings.Metrics with { Listen = value == "none" ? null : IPEndPoint.Parse(value) },
+            }),
+        new("metrics.tls", "Serve them by TLS, with the page's certificate", "false", Kind.Boolean,
+            (settings, value) => settings with
+            {
+                Metrics = settings.Metrics with { IsEncrypted = HoconUnits.Boolean(value) == true },
+            }),
+        new("metrics.otlp", "A collector of OpenTelemetry that they are sent to, such as "
+            + "\"http://127.0.0.1:4318/v1/metrics\"", "none", Kind.Collector,
+            (settings, value) => settings with
+            {
+                Metrics = settings.Metrics with { Collector = value == "none" ? null : new Uri(value) },
+            }),
+        new("metrics.otlp-interval", "How often they are sent, 1s at least", "1m", Kind.Interval,
+            (settings, value) => settings with { Metrics = settings.Metrics with { Interval = DurationOf(value) } }),
+        new("page.listen", "Where browsers find this node's page, by TLS, such as \"0.0.0.0:7630\": for whoever has a token "
+            + "(ha token add). ha web needs no such address", "none", Kind.Listener,
+            (settings, value) => settings with
+            {
+                Page = settings.Page with { Listen = value == "none" ? null : IPEndPoint.Parse(value) },
+            }),
+        new("page.certificate", "The page's certificate in PEM, with those above it; none for one that the node makes itself",
+            "none", Kind.File,
+            (settings, value) => settings with
+            {
+                Page = settings.Page with { Certificate = value == "none" ? null : value },
+            }),
+        new("page.key", "The certificate's key in PEM; none where it is in the same file", "none", Kind.File,
+            (settings, value) => settings with { Page = settings.Page with { Key = value == "none" ? null : value } }),
+    ];
+
+    private static readonly string[] s_clusterKeys =
+    [
+        "cluster", "nodes", "resources", "groups", "clones", "bundles", "constraints", "fencing", "fencing-levels",
+        "quorum", "totem", "rsc-defaults", "op-defaults", "templates", "alerts", "acls", "tags", "vrrp",
+    ];
+
+    private enum Kind
+    {
+        Name,
+        Path,
+        Device,
+        File,
+        Boolean,
+        Count,
+        Engine,
+        LogLevel,
+        Duration,
+        Interval,
+        Section,
+        Listener,
+        Collector,
+        Database,
+        Secret,
+    }
+
+    /// <summary>Reads the text of a node file.</summary>
+    /// <param name="file">Its name, for messages.</param>
+    /// <param name="bytes">The text.</param>
+    /// <param name="defaults">What holds where it says nothing.</param>
+    /// <returns>The settings, null when there are errors; and every mistake with its place.</returns>
+    public static (NodeSettings? Settings, IReadOnlyList<Diagnostic> Diagnostics) Read(
+        string file, byte[] bytes, NodeSettings defaults)
+    {
+        var document = HoconDocument.Parse(file, bytes);
+        var diagnostics = new DiagnosticList();
+        var settings = defaults;
+        if (document.Root is HoconObject root)
+        {
+            foreach (var field in root.Fields)
+            {
+                settings = Take(settings, field, diagnostics);
+            }
+        }
+        else if (document.Root is { } other)
+        {
+            diagnostics.Error("HA3001", other.At, "a node file holds names and values, not a list");
+        }
+
+        IReadOnlyList<Diagnostic> all = [.. document.Diagnostics, .. diagnostics.Items];
+        return (all.Any(item => item.Severity == Severity.Error) ? null : settings, all);
+    }
+
+    /// <summary>Every key with its meaning and default: the file hocon/node.conf.</summary>
+    public static string Reference()
+    {
+        var text = new StringBuilder("# /etc/ha/node.conf: what is set for one node. Every key, with its default.\n");
+        foreach (var key in s_keys)
+        {
+            var isText = key.Kind is Kind.Path || key.Default.Contains(' ', StringComparison.Ordinal);
+            text.Append(CultureInfo.InvariantCulture, $"\n# {key.Meaning}.\n");
+            text.Append(CultureInfo.InvariantCulture, $"# {key.Name} = {(isText ? $"\"{key.Default}\"" : key.Default)}\n");
+        }
+
+        return text.ToString();
+    }
+
+    private static NodeSettings Take(
+        NodeSettings settings, HoconField field, DiagnosticList diagnostics, string above = "")
+    {
+        var name = above + field.Name;
+        if (s_keys.Any(key => key.Name.StartsWith(name + ".", StringComparison.Ordinal)))
+        {
+            if (field.Value is HoconObject inner)
+            {
+                return inner.Fields.Aggregate(settings, (all, each) => Take(all, each, diagnostics, name + "."));
+            }
+
+            diagnostics.Error(
+                "HA3003", field.Value.At, $"'{name}' is {field.Value.Kind}", "write names and values in braces");
+            return settings;
+        }
+
+        if (s_keys.FirstOrDefault(key => key.Name == name) is not { } known)
+        {
+            var isCluster = s_clusterKeys.Contains(name, StringComparer.Ordinal);
+            diagnostics.Error(
+                "HA3002", field.At,
+                isCluster ? $"'{name}' is the whole cluster's, not one node's" : $"unknown key '{name}'",
+                isCluster
+                    ? "write it in cluster.conf, then: ha apply"
+                    : Suggestion.For(name, s_keys.Select(key => key.Name)));
+            return settings;
+        }
+
+        if (known.Kind == Kind.Section && field.Value is HoconObject section)
+        {
+            return known.Apply(settings, AkkaSection.Read(section, diagnostics));
+        }
+
+        if (known.Kind == Kind.Section || field.Value is not HoconScalar { IsNull: false } scalar)
+        {
+            diagnostics.Error(
+                "HA3003", field.Value.At, $"'{name}' is {field.Value.Kind}",
+                known.Kind == Kind.Section ? "write names and values in braces" : $"write a value such as {known.Default}");
+            return settings;
+        }
+
+        if (Wrong(known.Kind, scalar.Text) is { } wrong)
+        {
+            diagnostics.Error("HA3004", scalar.At, $"'{name}' {wrong}");
+            return settings;
+        }
+
+        return known.Apply(settings, scalar.Text);
+    }
+
+    private static string? Wrong(Kind kind, string text) => kind switch
+    {
+        Kind.Name when text.Length is 0 or > 255
+            || text.Any(letter => char.IsControl(letter) || letter is ' ' or '/') => "is no name of a node; write it as in nodes.conf or corosync.conf",
+        Kind.Path when !text.StartsWith('/') || text.Any(char.IsControl) =>
+            $"is '{text}'; write a path from the root, such as /var/lib/ha",
+        Kind.Device when text != "none" && (!text.StartsWith('/') || text.Any(char.IsControl)) =>
+            $"is '{text}'; write none, or a path such as /dev/watchdog",
+        Kind.File when text != "none" && (!text.StartsWith('/') || text.Any(char.IsControl)) =>
+            $"is '{text}'; write none, or a path such as /etc/ha/page.pem",
+        Kind.Boolean when HoconUnits.Boolean(text) is null => $"is '{text}'; write true or false",
+        Kind.Count when !int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
+            || count > MaxCount => $"is '{text}'; write a whole number up to {MaxCount}",
+        Kind.Engine when text is not ("auto" or "embedded" or "corosync") => $"is '{text}'; write auto, embedded or corosync",
+        Kind.LogLevel when text is not ("info" or "debug") => $"is '{text}'; write info or debug",
+        Kind.Duration when HoconUnits.TryDuration(text, null, out var span).Length > 0 || span <= TimeSpan.Zero =>
+            $"is '{text}'; write a length of time with its unit, such as 90s or 2m",
+        Kind.Interval when HoconUnits.TryDuration(text, null, out var span).Length > 0
+            || span < TimeSpan.FromSeconds(1) =>
+            $"is '{text}'; write a length of time of 1s or more, with its unit",
+        Kind.Listener when text != "none" && !(IPEndPoint.TryParse(text, out var place) && place.Port > 0) =>
+            $"is '{text}'; write none, or an address of this host with a port, such as 127.0.0.1:9664",
+        Kind.Collector when text != "none" && !(Uri.TryCreate(text, UriKind.Absolute, out var place)
+            && place.Scheme is "http" or "https" && place.UserInfo.Length == 0) =>
+            $"is '{text}'; write none, or the whole address, such as http://127.0.0.1:4318/v1/metrics",
+        Kind.Database when text != "none" && HistoryServer.Wrong(text) is { } wrong => wrong,
+        // It may be the password itself: it is not repeated.
+        Kind.Secret when text != "none" && !SecretChecks.IsReference(text) =>
+            "names no secret; keep the password with ha secret set NAME, and write \"secret://NAME\" here",
+        _ => null,
+    };
+
+    private static TimeSpan DurationOf(string text)
+    {
+        HoconUnits.TryDuration(text, null, out var span);
+        return span;
+    }
+
+    private sealed record Key(
+        string Name, string Meaning, string Default, Kind Kind, Func<NodeSettings, string, NodeSettings> Apply);
+}

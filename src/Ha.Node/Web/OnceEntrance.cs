@@ -1,0 +1,47 @@
+using System.Buffers.Text;
+using System.Security.Cryptography;
+using System.Text;
+using Ha.Node.Api;
+using Microsoft.AspNetCore.Http;
+
+namespace Ha.Node.Web;
+
+/// <summary>Lets in whoever has the address that `ha web` printed: once, and soon. What he may, the node says.
+/// </summary>
+/// <param name="time">The clock.</param>
+internal sealed class OnceEntrance(TimeProvider time) : IPageEntrance
+{
+    private readonly long _madeAt = time.GetTimestamp();
+    private string? _key = Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(24));
+
+    /// <summary>Where the page is on this host's own address.</summary>
+    public int Port { get; set; }
+
+    /// <summary>The whole address.</summary>
+    public string Address => $"http://127.0.0.1:{Port}/#key={_key}";
+
+    /// <inheritdoc/>
+    public string Cookie => $"ha-{Port}";
+
+    /// <inheritdoc/>
+    public string Help => "this address is used up; for another one, type: ha web";
+
+    /// <inheritdoc/>
+    public string? Stray(HostString host) => host.Host is "127.0.0.1" or "localhost" or "[::1]"
+        ? null
+        : "this page answers to 127.0.0.1 and localhost alone";
+
+    /// <inheritdoc/>
+    public PageGuest? Take(string credential)
+    {
+        var key = Volatile.Read(ref _key);
+        return key is not null && time.GetElapsedTime(_madeAt) <= PageLimits.KeyTimeout
+            && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(credential), Encoding.UTF8.GetBytes(key))
+            && Interlocked.CompareExchange(ref _key, null, key) == key
+            ? new PageGuest("", AccessRole.None, "")
+            : null;
+    }
+
+    /// <inheritdoc/>
+    public bool IsWelcome(PageGuest guest) => true;
+}

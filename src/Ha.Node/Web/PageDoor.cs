@@ -1,0 +1,201 @@
+using System.Globalization;
+using System.Text;
+using Ha.Api;
+using Ha.InformationBase.Model;
+using Ha.Node.Api;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Ha.Node.Web;
+
+/// <summary>Stands before everything that the page's address serves: it gives out the page's files, signs browsers in
+/// and out, and lets only their own requests through to the interface.</summary>
+/// <param name="entrance">Whom it lets in.</param>
+/// <param name="time">The clock.</param>
+/// <param name="log">Hears who was turned away.</param>
+internal sealed class PageDoor(IPageEntrance entrance, TimeProvider time, AccessLog log)
+{
+    /// <summary>A header that no other site's page can add to a request to us without our leave, which it never gets.
+    /// </summary>
+    public const string OwnHeader = "X-Ha-Page";
+
+    private const string SessionPath = "/session";
+
+    // Nothing from anywhere else, nothing inside the page's text, and no text that becomes a part of the page.
+    private const string Policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
+        + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
+
+    // What the page needs. What agents and other nodes' programs use is for this host alone.
+    private static readonly string[] s_open =
+    [
+        "/v1/status", "/v1/why/", "/v1/events", "/v1/settled", "/v1/access", "/v1/act", "/v1/configuration", "/v1/revisions",
+        "/v1/rehearsal",
+    ];
+
+    private readonly PageSessions _sessions = new(time);
+    private readonly SemaphoreSlim _wrong = new(PageLimits.MaxWrongTokensAtOnce);
+
+    /// <summary>Answers a request, or lets it through.</summary>
+    public async Task Pass(HttpContext context, RequestDelegate next)
+    {
+        var (request, path) = (context.Request, context.Request.Path.Value ?? "/");
+        Guard(context.Response.Headers);
+        if (entrance.Stray(request.Host) is { } stray)
+        {
+            await ApiServer.Refuse(context, StatusCodes.Status421MisdirectedRequest, ExitCode.NotPermitted, stray)
+                .ConfigureAwait(false);
+        }
+        else if ((HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method))
+            && PageFiles.Find(path) is { } file)
+        {
+            await PageFiles.Answer(context, file).ConfigureAwait(false);
+        }
+        else if (!IsFromPage(request))
+        {
+            await ApiServer.Refuse(
+                context, StatusCodes.Status403Forbidden, ExitCode.NotPermitted,
+                $"only the page itself may ask here; programs use the Unix socket, and send {OwnHeader}: 1 if they must").ConfigureAwait(false);
+        }
+        else if (path == SessionPath)
+        {
+            await Session(context).ConfigureAwait(false);
+        }
+        else if (!s_open.Any(open => path == open || path.StartsWith(open.TrimEnd('/') + "/", StringComparison.Ordinal)))
+        {
+            await ApiServer.Refuse(
+                context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,
+                $"there is no {UserText.Printable(path)} here; there are: {string.Join(", ", s_open)}").ConfigureAwait(false);
+        }
+        else
+        {
+            await Enter(context, next).ConfigureAwait(false);
+        }
+    }
+
+    private static void Guard(IHeaderDictionary headers)
+    {
+        headers.ContentSecurityPolicy = Policy;
+        headers.XContentTypeOptions = "nosniff";
+        headers["Referrer-Policy"] = "no-referrer";
+        headers["Cross-Origin-Opener-Policy"] = "same-origin";
+        headers["Cross-Origin-Resource-Policy"] = "same-origin";
+        headers.CacheControl = "no-store";
+    }
+
+    private static bool IsFromPage(HttpRequest request) =>
+        request.Headers[OwnHeader] == "1"
+        && (request.Headers.Origin.Count == 0 || request.Headers.Origin == $"{request.Scheme}://{request.Host}")
+        && request.Headers["Sec-Fetch-Site"].ToString() is "" or "same-origin";
+
+    private async Task Enter(HttpContext context, RequestDelegate next)
+    {
+        var id = context.Request.Cookies[entrance.Cookie];
+        if (_sessions.Find(id) is not { } session || !entrance.IsWelcome(session.Guest))
+        {
+            _sessions.End(id);
+            await ApiServer.Refuse(
+                context, StatusCodes.Status401Unauthorized, ExitCode.NotPermitted, entrance.Help).ConfigureAwait(false);
+            return;
+        }
+
+        if (!session.Enter())
+        {
+            await ApiServer.Refuse(
+                context, StatusCodes.Status429TooManyRequests, ExitCode.Unreachable,
+                $"{PageLimits.MaxRequestsOfSession} requests of this browser are under way already; close some of its tabs").ConfigureAwait(false);
+            return;
+        }
+
+        try
+        {
+            context.Features.Set<IConnectionItemsFeature>(new GuestItems(session.Guest));
+            await next(context).ConfigureAwait(false);
+        }
+        finally
+        {
+            session.Leave();
+        }
+    }
+
+    private Task Session(HttpContext context)
+    {
+        if (HttpMethods.IsPost(context.Request.Method))
+        {
+            return SignIn(context);
+        }
+
+        if (HttpMethods.IsDelete(context.Request.Method))
+        {
+            _sessions.End(context.Request.Cookies[entrance.Cookie]);
+            context.Response.Cookies.Delete(entrance.Cookie, CookieFor(context.Request));
+            context.Response.StatusCode = StatusCodes.Status204NoContent;
+            return Task.CompletedTask;
+        }
+
+        return ApiServer.Refuse(
+            context, StatusCodes.Status405MethodNotAllowed, ExitCode.Usage,
+            $"{SessionPath} takes POST with a token, and DELETE");
+    }
+
+    private async Task SignIn(HttpContext context)
+    {
+        if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
+        {
+            limit.MaxRequestBodySize = PageLimits.MaxCredentialBytes;
+        }
+
+        using var reader = new StreamReader(context.Request.Body, Encoding.UTF8);
+        var credential = await reader.ReadToEndAsync(context.RequestAborted).ConfigureAwait(false);
+        if (entrance.Take(credential) is { } guest)
+        {
+            context.Response.Cookies.Append(entrance.Cookie, _sessions.Begin(guest), CookieFor(context.Request));
+            context.Response.StatusCode = StatusCodes.Status204NoContent;
+            return;
+        }
+
+        log.Refused("page", $"somebody at {context.Connection.RemoteIpAddress} has no token that is good for the page");
+        if (!await _wrong.WaitAsync(TimeSpan.Zero, context.RequestAborted).ConfigureAwait(false))
+        {
+            context.Response.Headers.RetryAfter =
+                PageLimits.WrongTokenDelay.TotalSeconds.ToString("0", CultureInfo.InvariantCulture);
+            await ApiServer.Refuse(
+                context, StatusCodes.Status429TooManyRequests, ExitCode.NotPermitted,
+                "too many wrong tokens come in; try again in a second").ConfigureAwait(false);
+            return;
+        }
+
+        try
+        {
+            await Task.Delay(PageLimits.WrongTokenDelay, time, context.RequestAborted).ConfigureAwait(false);
+        }
+        finally
+        {
+            _wrong.Release();
+        }
+
+        await ApiServer.Refuse(context, StatusCodes.Status401Unauthorized, ExitCode.NotPermitted, entrance.Help)
+            .ConfigureAwait(false);
+    }
+
+    private static CookieOptions CookieFor(HttpRequest request) => new()
+    {
+        HttpOnly = true,
+        SameSite = SameSiteMode.Strict,
+        Secure = request.IsHttps,
+        Path = "/",
+        MaxAge = PageLimits.IdleTimeout,
+    };
+
+    // The interface asks the connection who is there; behind the page that is the guest, whoever connected.
+    private sealed class GuestItems(PageGuest guest) : IConnectionItemsFeature
+    {
+        public IDictionary<object, object?> Items { get; set; } = new Dictionary<object, object?>
+        {
+            ["principal"] = guest.Name,
+            [Doorkeeper.PeerItem] = null,
+            [Doorkeeper.SocketItem] = null,
+            [Doorkeeper.RoleItem] = (Configuration _) => guest.Role,
+        };
+    }
+}

@@ -1,0 +1,38 @@
+using Ha.Api;
+using Ha.Node.Api;
+using Microsoft.AspNetCore.Http;
+
+namespace Ha.Node.Web;
+
+/// <summary>Hands requests on to the node's socket, as the user who runs this program: the node says what he may.
+/// </summary>
+/// <param name="node">The socket.</param>
+internal sealed class PagePassage(NodeClient node)
+{
+    /// <summary>Hands one on, and its answer back.</summary>
+    public async Task Pass(HttpContext context)
+    {
+        using var request = new HttpRequestMessage(
+            new HttpMethod(context.Request.Method), $"{context.Request.Path.ToUriComponent()[1..]}{context.Request.QueryString}");
+        if (HttpMethods.IsPost(context.Request.Method))
+        {
+            request.Content = new StreamContent(context.Request.Body);
+            request.Content.Headers.ContentLength = context.Request.ContentLength;
+        }
+
+        var (answer, error) = await node.Pass(request, context.RequestAborted).ConfigureAwait(false);
+        if (answer is null)
+        {
+            await ApiServer.Refuse(context, StatusCodes.Status502BadGateway, error!.Code, error.Text)
+                .ConfigureAwait(false);
+            return;
+        }
+
+        using (answer)
+        {
+            context.Response.StatusCode = (int)answer.StatusCode;
+            context.Response.ContentType = answer.Content.Headers.ContentType?.ToString();
+            await answer.Content.CopyToAsync(context.Response.Body, context.RequestAborted).ConfigureAwait(false);
+        }
+    }
+}

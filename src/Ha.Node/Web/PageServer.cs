@@ -1,0 +1,83 @@
+using System.Security.Cryptography;
+using Ha.Node.Api;
+using Ha.Node.Settings;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+
+namespace Ha.Node.Web;
+
+/// <summary>Serves a node's page over the network, by TLS, to whoever has a token. Behind it is the same interface as
+/// on the Unix socket.</summary>
+internal sealed class PageServer : IAsyncDisposable
+{
+    private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(10);
+
+    private readonly CancellationTokenSource _end = new();
+    private readonly Task _work;
+
+    /// <summary>Begins. An address or a certificate that is not there yet is tried again until it is.</summary>
+    /// <param name="settings">Where, and with which certificate.</param>
+    /// <param name="routes">What can be asked.</param>
+    /// <param name="access">Hears who was turned away.</param>
+    /// <param name="time">The clock.</param>
+    /// <param name="log">Hears, with true for trouble, how that goes.</param>
+    public PageServer(
+        NodeSettings settings, ApiRoutes routes, AccessLog access, TimeProvider time, Action<bool, string> log) =>
+        _work = Task.Run(() => Serve(settings, routes, access, time, log));
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await _end.CancelAsync().ConfigureAwait(false);
+        await _work.ConfigureAwait(false);
+        _end.Dispose();
+    }
+
+    private async Task Serve(
+        NodeSettings settings, ApiRoutes routes, AccessLog access, TimeProvider time, Action<bool, string> log)
+    {
+        var said = "";
+        try
+        {
+            while (true)
+            {
+                var certificate = new PageCertificate(settings, time);
+                var entrance = new TokenEntrance(
+                    PageTokens.Of(settings.StateFolder), time, text => access.Refused("page", text));
+                await using var app = Build(settings, routes, new PageDoor(entrance, time, access), certificate);
+                try
+                {
+                    certificate.Prepare();
+                    var fingerprint = certificate.Fingerprint();
+                    await app.StartAsync(_end.Token).ConfigureAwait(false);
+                    log(false, $"the page is at https://{settings.Page.Listen}; its certificate's fingerprint is {fingerprint}");
+                    await Task.Delay(Timeout.InfiniteTimeSpan, time, _end.Token).ConfigureAwait(false);
+                }
+                catch (Exception e) when (e is IOException or CryptographicException or UnauthorizedAccessException)
+                {
+                    if (said != e.Message)
+                    {
+                        log(true, $"the page cannot be served at {settings.Page.Listen}: {e.Message}; it is tried again until it can");
+                    }
+
+                    said = e.Message;
+                    await Task.Delay(s_retryInterval, time, _end.Token).ConfigureAwait(false);
+                }
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // The end.
+        }
+    }
+
+    private static WebApplication Build(
+        NodeSettings settings, ApiRoutes routes, PageDoor door, PageCertificate certificate) => PageApp.Build(
+        door,
+        options => options.Listen(settings.Page.Listen!, listen => listen.UseHttps(certificate.Handshake())),
+        app =>
+        {
+            app.UseRouting();
+            routes.Map(app);
+        });
+}

@@ -1,0 +1,205 @@
+using System.Globalization;
+using Ha.InformationBase.Model;
+using Ha.Policy.Scheduling.Actions;
+using Ha.Policy.Scheduling.Graph;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Scheduling.CrmSimulate;
+
+/// <summary>Carries out a graph on paper: each action has the result that the plan expects (or one that the caller
+/// wants to see fail), and the status is what it would then be.</summary>
+internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> synapses, TextWriter text)
+{
+    private readonly StatusDraft _status = new(run.Cib.Status);
+    private readonly long _doneAt = Math.Max(run.Now, YoungestOf(run.Cib.Status) + 1);
+    private readonly HashSet<PolicyAction> _confirmed = [];
+    private readonly HashSet<PolicyAction> _members = [];
+
+    /// <summary>Results that shall differ from the plan: key of the operation and node, to the exit code.</summary>
+    public IReadOnlyDictionary<(string Key, string Node), int> Failures { get; init; } =
+        new Dictionary<(string Key, string Node), int>();
+
+    /// <summary>Write down what `crm_simulate` prints and leaves out of the status: shutdowns, what is forgotten, the
+    /// mark of an unfenced node.</summary>
+    public bool RecordsAll { get; init; }
+
+    /// <summary>Something could not be done: an input failed, or the graph waits for what is not in it.</summary>
+    public bool IsIncomplete { get; private set; }
+
+    /// <summary>Runs the graph to its end.</summary>
+    /// <returns>The information base as it then is.</returns>
+    public Cib Run()
+    {
+        foreach (var synapse in synapses)
+        {
+            _members.Add(synapse.Action);
+        }
+
+        // Passes over all synapses in their order: what is confirmed makes later ones of the same pass ready.
+        var open = synapses.ToList();
+        var hasFired = true;
+        while (open.Count > 0 && hasFired)
+        {
+            hasFired = false;
+            var still = new List<Synapse>();
+            foreach (var synapse in open)
+            {
+                if (IsReady(synapse))
+                {
+                    hasFired = true;
+                    Fire(synapse.Action);
+                }
+                else
+                {
+                    still.Add(synapse);
+                }
+            }
+
+            open = still;
+        }
+
+        IsIncomplete = open.Count > 0;
+        return run.Cib with { Status = _status.Finish() };
+    }
+
+    private bool IsReady(Synapse synapse)
+    {
+        foreach (var input in synapse.Inputs)
+        {
+            if (!_confirmed.Contains(input))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    private void Fire(PolicyAction action)
+    {
+        var isGood = true;
+        if (action.IsPseudo)
+        {
+            text.WriteLine(action.Is(Tasks.Fence) && action.Node is { } guest
+                ? $"  * Pseudo action:   {action.Key} on {guest.Name}"
+                : $"  * Pseudo action:   {GraphKeys.OperationKey(action)}");
+            if (action.Is(Tasks.MaintenanceNodes))
+            {
+                RemoteMaintenance.Changed(run).ForEach(_status.NoteMaintenance);
+            }
+            else if (RecordsAll && action is { Task: Tasks.Fence, Node: { } ended })
+            {
+                // A guest's fencing is that its container stops, or has: nothing runs there any more.
+                _status.TakeDown(ended);
+            }
+        }
+        else if (action.Is(Tasks.Fence))
+        {
+            Fence(action);
+        }
+        else if (action.Is(Tasks.Shutdown) || action.Is(Tasks.ClearFailCount) || action.Is(Tasks.LrmDelete))
+        {
+            text.WriteLine(action.Resource is { } resource
+                ? $"  * Cluster action:  {action.Task} for {GraphKeys.PrimitiveId(resource)} on {action.Node!.Name}"
+                : $"  * Cluster action:  {action.Task} on {action.Node!.Name}");
+            Forget(action);
+        }
+        else
+        {
+            isGood = Operate(action);
+        }
+
+        if (isGood)
+        {
+            _confirmed.Add(action);
+        }
+    }
+
+    private void Fence(PolicyAction action)
+    {
+        var kind = action.Meta?.GetValueOrDefault("stonith_action") ?? run.Options.FencingAction;
+        text.WriteLine($"  * Fencing {action.Node!.Name} ({kind})");
+        if (kind != "on")
+        {
+            _status.TakeDown(action.Node);
+        }
+        else if (RecordsAll)
+        {
+            _status.Mark(action.Node, Unfencing.UnfencedAttribute, run.Now.ToString(CultureInfo.InvariantCulture));
+        }
+    }
+
+    private void Forget(PolicyAction action)
+    {
+        if (!RecordsAll)
+        {
+            return;
+        }
+
+        switch (action.Task)
+        {
+            case Tasks.Shutdown:
+                _status.TakeDown(action.Node!);
+                break;
+            case Tasks.ClearFailCount:
+                _status.ForgetFailures(action.Resource!, action.Node!);
+                break;
+            default:
+                _status.Forget(action.Resource!, action.Node!);
+                break;
+        }
+    }
+
+    private bool Operate(PolicyAction action)
+    {
+        var resource = action.Resource!;
+        var node = action.Node!;
+        var task = action.Task;
+        var name = GraphKeys.ShownName(resource);
+        text.WriteLine(action.IntervalMs > 0
+            ? string.Create(CultureInfo.InvariantCulture,
+                $"  * Resource action: {name,-15} {task}={action.IntervalMs} on {node.Name}")
+            : $"  * Resource action: {name,-15} {task} on {node.Name}");
+        if (task is Tasks.Delete)
+        {
+            Forget(action);
+            return true;
+        }
+
+        var expected = int.TryParse(
+            action.Meta?.GetValueOrDefault("op_target_rc"), CultureInfo.InvariantCulture, out var code) ? code : 0;
+        var key = GraphKeys.OperationKey(action);
+        var exitCode = Failures.TryGetValue((action.Key, node.Name), out var wanted)
+            || Failures.TryGetValue((key, node.Name), out wanted) ? wanted : expected;
+        _status.Record(action, key, expected, exitCode, _doneAt, DigestOf(action, resource));
+        if (RecordsAll && action.Is(Tasks.Cancel))
+        {
+            _status.Forget(resource, node, action.CancelledTask ?? Tasks.Monitor, action.IntervalMs);
+        }
+
+        return exitCode == expected;
+    }
+
+    // What is done now comes after all that is known: between two nodes only times tell which was first.
+    private static long YoungestOf(Status status)
+    {
+        long youngest = 0;
+        foreach (var node in status.Nodes)
+        {
+            foreach (var history in node.History)
+            {
+                foreach (var entry in history.Entries)
+                {
+                    youngest = Math.Max(youngest, entry.LastChange);
+                }
+            }
+        }
+
+        return youngest;
+    }
+
+    // With what it was done: the next plan compares.
+    private string DigestOf(PolicyAction action, PolicyResource resource) => OperationDigests.Of(
+        run, resource, OperationDigests.TaskOfParameters(action.Task, action.IntervalMs), action.IntervalMs,
+        action.Node);
+}

@@ -1,0 +1,40 @@
+using Ha.Hocon;
+using Ha.InformationBase.Model;
+
+namespace Ha.Resources.Agents.BuiltIn;
+
+/// <summary>What every database with one primary needs of a cluster file. Without it data is lost sooner or later: each
+/// is a warning that says why.</summary>
+public static class DatabaseFileChecks
+{
+    /// <summary>The resources of an agent.</summary>
+    public static IEnumerable<Primitive> Of(Configuration configuration, AgentName agent) =>
+        configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>()
+            .Where(primitive => primitive.Agent == agent);
+
+    /// <summary>Fencing is there, and the resource is a promotable clone.</summary>
+    public static void Check(Configuration configuration, Primitive primitive, DiagnosticList diagnostics)
+    {
+        var hasDevice = configuration.Resources.OfType<Primitive>().Any(device => device.IsFencingDevice);
+        if (!configuration.IsFencingEnabled || !hasDevice)
+        {
+            Warn(
+                "HA2133", primitive.Origin, $"'{primitive.Id}': without fencing a primary that was only silent may go on to "
+                + "answer reads, and to hold the address", "name a fencing device for each node", diagnostics);
+        }
+
+        var clone = configuration.Resources.OfType<Clone>()
+            .FirstOrDefault(one => ResourceTree.Of(one).Contains(primitive));
+        if (clone is null || !clone.Meta.SelectMany(set => set.Values).Any(pair =>
+            pair is { Name: "promotable", Value: "true" }))
+        {
+            Warn(
+                "HA2134", primitive.Origin, $"'{primitive.Id}': {primitive.Agent} runs as a promotable clone",
+                "put it into clones, with meta { promotable = true }", diagnostics);
+        }
+    }
+
+    /// <summary>Warns of something in a cluster file.</summary>
+    public static void Warn(string code, Origin at, string text, string fix, DiagnosticList diagnostics) =>
+        diagnostics.Warning(code, new Position(at.File ?? "", at.Line, at.Column), text, fix);
+}

@@ -1,0 +1,131 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Akka.Event;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Xml;
+using Ha.Resources.Linux.Cgroups;
+using Ha.Resources.Linux.Processes;
+
+namespace Ha.Resources.Agents.Ocf;
+
+/// <summary>OCF resource agents, as their packages ship them. Source: OCF resource agent API 1.1, and the variables
+/// that
+/// Pacemaker adds.</summary>
+/// <param name="root">OCF_ROOT, such as /usr/lib/ocf.</param>
+/// <param name="toolFolder">Folder of the helper commands that agents call; first on their PATH.</param>
+/// <param name="toolVariables">What those commands need to find the node on this host; empty where all is usual.</param>
+/// <param name="journal">What is under way, for the program that comes after this one; null for nobody.</param>
+/// <param name="log">Takes what agents say while they run; null for nobody.</param>
+/// <param name="groups">Where their processes are; null for nowhere of their own.</param>
+public sealed partial class OcfAgents(
+    string root, string toolFolder, ValueMap<string> toolVariables = default, OperationJournal? journal = null,
+    Action<LogLevel, string>? log = null, ResourceGroups? groups = null)
+    : IResourceAgents
+{
+    /// <summary>Where agents are on most systems.</summary>
+    public const string DefaultRoot = "/usr/lib/ocf";
+
+    private const string SystemPath = "/sbin:/bin:/usr/sbin:/usr/bin";
+
+    /// <inheritdoc/>
+    public async Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
+    {
+        var (path, error, code) = AgentPaths.Find(
+            Path.Combine(root, "resource.d"), request.Agent.Provider ?? "heartbeat", request.Agent.Type);
+        if (error.Length > 0)
+        {
+            return AgentResult.NotRun(code, error);
+        }
+
+        if (Variables(request, out var environment) is { Length: > 0 } bad)
+        {
+            return AgentResult.NotRun(2, bad);
+        }
+
+        if (journal is not null)
+        {
+            await journal.Settle(request.ResourceId, cancel).ConfigureAwait(false);
+        }
+
+        var speech = new AgentSpeech(request, log);
+        var end = await ChildProcess.Run(
+            path, [path, request.Action], environment, "", request.Timeout, cancel, ChildProcess.KeptBytes, journal,
+            request.ResourceId, speech, groups?.Open(request)).ConfigureAwait(false);
+        var result = ResultOf(request, path, end, speech);
+        return groups?.Ends(request, result) ?? result;
+    }
+
+    /// <summary>What an agent is told in its environment. Everything else of ours is kept from it.</summary>
+    internal string Variables(AgentRequest request, out Dictionary<string, string> environment)
+    {
+        environment = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["PATH"] = $"{toolFolder}:{SystemPath}",
+            ["HA_SBIN_DIR"] = toolFolder,
+            ["LC_ALL"] = "C",
+            ["HOME"] = "/root",
+            ["HA_RSCTMP"] = "/run/resource-agents",
+            ["OCF_ROOT"] = root,
+            ["OCF_RA_VERSION_MAJOR"] = "1",
+            ["OCF_RA_VERSION_MINOR"] = "1",
+            ["OCF_RESOURCE_INSTANCE"] = request.ResourceId,
+            ["OCF_RESOURCE_TYPE"] = request.Agent.Type,
+            ["OCF_RESOURCE_PROVIDER"] = request.Agent.Provider ?? "heartbeat",
+            ["OCF_EXIT_REASON_PREFIX"] = AgentSpeech.ReasonPrefix,
+            ["OCF_RESKEY_crm_feature_set"] = PacemakerLikeness.FeatureSet,
+        };
+        foreach (var (name, value) in toolVariables)
+        {
+            environment[name] = value;
+        }
+
+        foreach (var (name, value) in request.Meta)
+        {
+            environment[$"OCF_RESKEY_CRM_meta_{name.Replace('-', '_')}"] = value;
+        }
+
+        environment["OCF_RESKEY_CRM_meta_interval"] = Milliseconds(request.Interval);
+        environment["OCF_RESKEY_CRM_meta_timeout"] = Milliseconds(request.Timeout);
+        environment["OCF_RESKEY_CRM_meta_on_node"] = request.Node;
+        foreach (var (name, value) in request.Parameters)
+        {
+            if (!ParameterName().IsMatch(name))
+            {
+                return $"'{SafeText.Of(name)}' cannot be the name of a parameter";
+            }
+
+            if (value.Contains('\0', StringComparison.Ordinal))
+            {
+                return $"parameter {name} has a zero character in it";
+            }
+
+            environment[name == "OCF_CHECK_LEVEL" ? name : $"OCF_RESKEY_{name}"] = value;
+        }
+
+        return "";
+    }
+
+    private static AgentResult ResultOf(AgentRequest request, string path, ChildEnd end, AgentSpeech speech)
+    {
+        if (end.SpawnError != 0)
+        {
+            return AgentPaths.NotSpawned(path, end.SpawnError);
+        }
+
+        if (end.TimedOut)
+        {
+            return new AgentResult(
+                OperationStatus.Timeout, 1, ResourceGroups.WhenLate(request.Action, request.Timeout, end), end.Took);
+        }
+
+        return end.Signal != 0
+            ? new AgentResult(OperationStatus.Error, 1, $"the agent was ended by signal {end.Signal}", end.Took)
+            : new AgentResult(OperationStatus.Done, end.ExitCode, speech.ReasonOf(end.ExitCode), end.Took);
+    }
+
+    private static string Milliseconds(TimeSpan span) =>
+        ((long)span.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
+
+    [GeneratedRegex("^[A-Za-z_][A-Za-z0-9_-]*$")]
+    private static partial Regex ParameterName();
+}

@@ -1,0 +1,377 @@
+using Ha.InformationBase.Model;
+using Ha.Resources.Linux.Dbus;
+
+namespace Ha.Resources.Agents.Systemd;
+
+/// <summary>systemd's manager over the bus: what we ask of it, and nothing else. Its private socket comes first: it
+/// needs no message bus, which may be restarted, and which ends early when the host shuts down. Source:
+/// org.freedesktop.systemd1(5).</summary>
+/// <param name="runFolder">/run.</param>
+internal sealed class SystemdBus(string runFolder) : IDisposable
+{
+    /// <summary>Where run-time state is.</summary>
+    public const string DefaultRunFolder = "/run";
+
+    private const string Name = "org.freedesktop.systemd1";
+    private const string ManagerPath = "/org/freedesktop/systemd1";
+    private const string ManagerInterface = "org.freedesktop.systemd1.Manager";
+    private const string UnitInterface = "org.freedesktop.systemd1.Unit";
+    private const string JobInterface = "org.freedesktop.systemd1.Job";
+    private const string PropertiesInterface = "org.freedesktop.DBus.Properties";
+    private const string BusInterface = "org.freedesktop.DBus";
+
+    /// <summary>How long opening a connection may take. systemd answers in milliseconds, or when it has read its files
+    /// or executed itself anew: then a new connection is the surer way.</summary>
+    private static readonly TimeSpan s_openTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly SemaphoreSlim _reloading = new(1, 1);
+    private readonly Lock _gate = new();
+    private Task<(DbusConnection? Connection, string Error)>? _opening;
+
+    private string PrivateSocket => Path.Combine(runFolder, "systemd/private");
+
+    private string BusSocket => Path.Combine(runFolder, "dbus/system_bus_socket");
+
+    /// <summary>True where systemd runs, or is about to.</summary>
+    public bool IsThere => Directory.Exists(Path.Combine(runFolder, "systemd/system"))
+        || File.Exists(PrivateSocket) || File.Exists(BusSocket);
+
+    /// <summary>The connection; a new one when the one before broke. One is opened for all who wait, in a time of its
+    /// own: nobody waits for as long as another operation may take.</summary>
+    /// <returns>The connection, or why there is none: ask again.</returns>
+    public async Task<(DbusConnection? Connection, string Error)> Connect(CancellationToken cancel)
+    {
+        Task<(DbusConnection? Connection, string Error)> opening;
+        lock (_gate)
+        {
+            if (_opening is { IsCompletedSuccessfully: true, Result.Connection.LostBecause: not "" }
+                or { IsCompletedSuccessfully: true, Result.Connection: null })
+            {
+                _opening.Result.Connection?.Dispose();
+                _opening = null;
+            }
+
+            opening = _opening ??= OpenInTime();
+        }
+
+        try
+        {
+            return await opening.WaitAsync(cancel).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            return (null, "no connection to systemd in time");
+        }
+    }
+
+    /// <summary>The object of a unit. systemd gives one for a unit that does not exist, too.</summary>
+    public async Task<UnitReply<string>> Load(DbusConnection connection, string unit, CancellationToken cancel) =>
+        PathIn(await connection.Call(
+            Name, ManagerPath, ManagerInterface, "LoadUnit", [DbusValue.Of(unit)], cancel).ConfigureAwait(false));
+
+    /// <summary>The object of a unit that systemd already knows; refused for another.</summary>
+    public async Task<UnitReply<string>> Find(DbusConnection connection, string unit, CancellationToken cancel) =>
+        PathIn(await connection.Call(
+            Name, ManagerPath, ManagerInterface, "GetUnit", [DbusValue.Of(unit)], cancel).ConfigureAwait(false));
+
+    /// <summary>The object of the unit that a process belongs to; refused for one that belongs to none.</summary>
+    public async Task<UnitReply<string>> FindByProcess(
+        DbusConnection connection, int process, CancellationToken cancel) =>
+        PathIn(await connection.Call(
+            Name, ManagerPath, ManagerInterface, "GetUnitByPID", [DbusValue.Of((uint)process)], cancel)
+            .ConfigureAwait(false));
+
+    /// <summary>What kind of job a unit has: start, stop, restart, ...; empty for none.</summary>
+    /// <param name="connection">From <see cref="Connect"/>.</param>
+    /// <param name="path">The unit's object.</param>
+    /// <param name="cancel">Ends the waiting.</param>
+    public async Task<UnitReply<string>> JobKind(DbusConnection connection, string path, CancellationToken cancel)
+    {
+        switch (await AllOf(connection, path, UnitInterface, cancel).ConfigureAwait(false))
+        {
+            case UnitReply<Dictionary<string, DbusValue>>.Answered unit:
+                if (unit.Value.GetValueOrDefault("Job") is not DbusValue.Structure
+                    { Fields: [DbusValue.Number { Bits: > 0 }, DbusValue.Text job] })
+                {
+                    return new UnitReply<string>.Answered("");
+                }
+
+                // A job that ended meanwhile is none.
+                return await AllOf(connection, job.Value, JobInterface, cancel).ConfigureAwait(false) switch
+                {
+                    UnitReply<Dictionary<string, DbusValue>>.Answered all =>
+                        new UnitReply<string>.Answered(TextOf(all.Value, "JobType")),
+                    UnitReply<Dictionary<string, DbusValue>>.Lost lost => new UnitReply<string>.Lost(lost.Reason),
+                    _ => new UnitReply<string>.Answered(""),
+                };
+            case UnitReply<Dictionary<string, DbusValue>>.Refused refused:
+                return new UnitReply<string>.Refused(refused.Name, refused.Text);
+            case UnitReply<Dictionary<string, DbusValue>>.Lost lost:
+                return new UnitReply<string>.Lost(lost.Reason);
+            default:
+                return new UnitReply<string>.Lost("systemd did not answer");
+        }
+    }
+
+    /// <summary>How a unit is.</summary>
+    /// <param name="connection">From <see cref="Connect"/>.</param>
+    /// <param name="unit">Its name.</param>
+    /// <param name="path">Its object.</param>
+    /// <param name="cancel">Ends the waiting.</param>
+    public async Task<UnitReply<UnitState>> Read(
+        DbusConnection connection, string unit, string path, CancellationToken cancel)
+    {
+        switch (await AllOf(connection, path, UnitInterface, cancel).ConfigureAwait(false))
+        {
+            case UnitReply<Dictionary<string, DbusValue>>.Answered all:
+                var state = StateOf(unit, all.Value);
+                return new UnitReply<UnitState>.Answered(state.Active is "active" or "inactive"
+                    ? state
+                    : await WithDetail(connection, state, path, cancel).ConfigureAwait(false));
+            case UnitReply<Dictionary<string, DbusValue>>.Refused refused:
+                return new UnitReply<UnitState>.Refused(refused.Name, refused.Text);
+            case UnitReply<Dictionary<string, DbusValue>>.Lost lost:
+                return new UnitReply<UnitState>.Lost(lost.Reason);
+            default:
+                return new UnitReply<UnitState>.Lost("systemd did not answer");
+        }
+    }
+
+    /// <summary>Folders in which systemd looks for units, the one that wins first; empty where it does not say.
+    /// </summary>
+    public async Task<ValueList<string>> Folders(DbusConnection connection, CancellationToken cancel) =>
+        await AllOf(connection, ManagerPath, ManagerInterface, cancel).ConfigureAwait(false)
+            is UnitReply<Dictionary<string, DbusValue>>.Answered all ? TextsOf(all.Value, "UnitPath") : [];
+
+    /// <summary>True for a service that is "active" without a program: it does nothing, or runs one that does nothing
+    /// and ends.</summary>
+    public async Task<bool> IsEmpty(DbusConnection connection, string unit, string path, CancellationToken cancel) =>
+        unit.EndsWith(".service", StringComparison.Ordinal)
+        && await AllOf(connection, path, UnitNames.InterfaceOf(unit), cancel).ConfigureAwait(false)
+            is UnitReply<Dictionary<string, DbusValue>>.Answered { Value: var all }
+        && TextOf(all, "Type") == "oneshot"
+        && all.GetValueOrDefault("RemainAfterExit") is DbusValue.Number { Bits: 1 }
+        && all.GetValueOrDefault("ExecStart") is DbusValue.Array commands
+        && commands.Items.All(command => command is DbusValue.Structure { Fields: [DbusValue.Text program, ..] }
+            && Path.GetFileName(program.Value) == "true");
+
+    /// <summary>Asks for a job, and gives its object.</summary>
+    /// <param name="connection">From <see cref="Connect"/>.</param>
+    /// <param name="method">StartUnit, StopUnit, RestartUnit, ReloadUnit.</param>
+    /// <param name="unit">Its name.</param>
+    /// <param name="mode">replace, or ignore-dependencies.</param>
+    /// <param name="cancel">Ends the waiting.</param>
+    public async Task<UnitReply<string>> Submit(
+        DbusConnection connection, string method, string unit, string mode, CancellationToken cancel) =>
+        PathIn(await connection.Call(
+            Name, ManagerPath, ManagerInterface, method, [DbusValue.Of(unit), DbusValue.Of(mode)], cancel)
+            .ConfigureAwait(false));
+
+    /// <summary>Asks for a unit that lasts as long as the processes in it, and gives its job.</summary>
+    /// <param name="connection">From <see cref="Connect"/>.</param>
+    /// <param name="unit">Its name.</param>
+    /// <param name="properties">Pairs of name and value.</param>
+    /// <param name="cancel">Ends the waiting.</param>
+    public async Task<UnitReply<string>> StartScope(
+        DbusConnection connection, string unit, ValueList<DbusValue> properties, CancellationToken cancel) =>
+        PathIn(await connection.Call(
+            Name, ManagerPath, ManagerInterface, "StartTransientUnit",
+            [
+                DbusValue.Of(unit), DbusValue.Of("fail"), new DbusValue.Array("(sv)", properties),
+                new DbusValue.Array("(sa(sv))", []),
+            ],
+            cancel).ConfigureAwait(false));
+
+    /// <summary>systemd reads its files again, unless it has read this one meanwhile: units that start together need it
+    /// once, and where there are many units it takes seconds.</summary>
+    /// <param name="connection">From <see cref="Connect"/>.</param>
+    /// <param name="unit">The unit that the file adds to.</param>
+    /// <param name="path">Its object.</param>
+    /// <param name="file">The file.</param>
+    /// <param name="cancel">Ends the waiting.</param>
+    public async Task<UnitReply<string>> ReloadFor(
+        DbusConnection connection, string unit, string path, string file, CancellationToken cancel)
+    {
+        try
+        {
+            await _reloading.WaitAsync(cancel).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            return new UnitReply<string>.Lost("systemd reads its files for others");
+        }
+
+        try
+        {
+            return await Read(connection, unit, path, cancel).ConfigureAwait(false)
+                is UnitReply<UnitState>.Answered { Value.DropIns: var known }
+                && known.Contains(file, StringComparer.Ordinal)
+                ? new UnitReply<string>.Answered("")
+                : await Reload(connection, cancel).ConfigureAwait(false);
+        }
+        finally
+        {
+            _reloading.Release();
+        }
+    }
+
+    /// <summary>Signals about one unit: ends of its jobs, changes of its state.</summary>
+    public static DbusWatch Watch(DbusConnection connection, string unit, string path) => connection.Watch(signal =>
+        (signal.Member == "JobRemoved" && signal.TextAt(2) == unit)
+        || (signal.Member == "PropertiesChanged" && signal.Path == path));
+
+    /// <summary>The job and its result that a signal tells of; null where it tells of something else.</summary>
+    public static (string Job, string Result)? JobOf(DbusMessage signal) =>
+        signal is { Member: "JobRemoved" } && signal.TextAt(1) is { } job && signal.TextAt(3) is { } result
+            ? (job, result)
+            : null;
+
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            // One that is still being opened closes itself.
+            _ = _opening?.ContinueWith(
+                opened => opened.Result.Connection?.Dispose(), CancellationToken.None,
+                TaskContinuationOptions.OnlyOnRanToCompletion | TaskContinuationOptions.ExecuteSynchronously,
+                TaskScheduler.Default);
+        }
+
+        _reloading.Dispose();
+    }
+
+    private static async Task<UnitReply<string>> Reload(DbusConnection connection, CancellationToken cancel) =>
+        await connection.Call(Name, ManagerPath, ManagerInterface, "Reload", [], cancel).ConfigureAwait(false) switch
+        {
+            DbusReply.Answered => new UnitReply<string>.Answered(""),
+            DbusReply.Refused refused => new UnitReply<string>.Refused(refused.Name, refused.Text),
+            DbusReply.Lost lost => new UnitReply<string>.Lost(lost.Reason),
+            _ => new UnitReply<string>.Lost("systemd did not answer"),
+        };
+
+    private async Task<(DbusConnection? Connection, string Error)> OpenInTime()
+    {
+        using var limit = new CancellationTokenSource(s_openTimeout);
+        return await Open(limit.Token).ConfigureAwait(false);
+    }
+
+    private async Task<(DbusConnection? Connection, string Error)> Open(CancellationToken cancel)
+    {
+        var (direct, error) = await DbusConnection.Open(PrivateSocket, isBus: false, cancel).ConfigureAwait(false);
+        if (direct is not null)
+        {
+            return await Subscribe(direct, PrivateSocket, cancel).ConfigureAwait(false);
+        }
+
+        var (bus, busError) = await DbusConnection.Open(BusSocket, isBus: true, cancel).ConfigureAwait(false);
+        if (bus is null)
+        {
+            return (null, $"{error}; {busError}");
+        }
+
+        foreach (var rule in (string[])
+        [
+            $"type='signal',sender='{Name}',interface='{ManagerInterface}',member='JobRemoved'",
+            $"type='signal',sender='{Name}',interface='{PropertiesInterface}',path_namespace='{ManagerPath}/unit'",
+        ])
+        {
+            var match = await bus.Call(
+                BusInterface, "/org/freedesktop/DBus", BusInterface, "AddMatch", [DbusValue.Of(rule)], cancel)
+                .ConfigureAwait(false);
+            if (match is not DbusReply.Answered)
+            {
+                bus.Dispose();
+                return (null, $"{BusSocket}: {match}");
+            }
+        }
+
+        return await Subscribe(bus, BusSocket, cancel).ConfigureAwait(false);
+    }
+
+    // To a direct connection systemd tells everything; the call matters where it would not, and shows that it answers.
+    private static async Task<(DbusConnection? Connection, string Error)> Subscribe(
+        DbusConnection connection, string socket, CancellationToken cancel)
+    {
+        if (await connection.Call(Name, ManagerPath, ManagerInterface, "Subscribe", [], cancel).ConfigureAwait(false)
+            is DbusReply.Lost lost)
+        {
+            connection.Dispose();
+            return (null, $"{socket}: {lost.Reason}");
+        }
+
+        return (connection, "");
+    }
+
+    private static async Task<UnitReply<Dictionary<string, DbusValue>>> AllOf(
+        DbusConnection connection, string path, string type, CancellationToken cancel)
+    {
+        switch (await connection.Call(Name, path, PropertiesInterface, "GetAll", [DbusValue.Of(type)], cancel)
+            .ConfigureAwait(false))
+        {
+            case DbusReply.Answered { Body: [DbusValue.Array entries] }:
+                var all = new Dictionary<string, DbusValue>(StringComparer.Ordinal);
+                foreach (var item in entries.Items)
+                {
+                    if (item is DbusValue.Entry { Key: DbusValue.Text name } entry)
+                    {
+                        all[name.Value] = entry.Content.Bare();
+                    }
+                }
+
+                return new UnitReply<Dictionary<string, DbusValue>>.Answered(all);
+            case DbusReply.Refused refused:
+                return new UnitReply<Dictionary<string, DbusValue>>.Refused(refused.Name, refused.Text);
+            case DbusReply.Lost lost:
+                return new UnitReply<Dictionary<string, DbusValue>>.Lost(lost.Reason);
+            default:
+                return new UnitReply<Dictionary<string, DbusValue>>.Refused("", "systemd's answer makes no sense");
+        }
+    }
+
+    private static async Task<UnitState> WithDetail(
+        DbusConnection connection, UnitState state, string path, CancellationToken cancel)
+    {
+        var type = UnitNames.InterfaceOf(state.Name);
+        return type.Length > 0 && await AllOf(connection, path, type, cancel).ConfigureAwait(false)
+            is UnitReply<Dictionary<string, DbusValue>>.Answered own
+            ? state with
+            {
+                Result = TextOf(own.Value, "Result"),
+                MainProcess = (uint)(own.Value.GetValueOrDefault("MainPID") is DbusValue.Number pid ? pid.Bits : 0),
+            }
+            : state;
+    }
+
+    private static UnitState StateOf(string unit, Dictionary<string, DbusValue> all) => new()
+    {
+        Name = TextOf(all, "Id") is { Length: > 0 } name ? name : unit,
+        Load = TextOf(all, "LoadState"),
+        Active = TextOf(all, "ActiveState"),
+        Sub = TextOf(all, "SubState"),
+        FileState = TextOf(all, "UnitFileState"),
+        HasJob = all.GetValueOrDefault("Job") is DbusValue.Structure { Fields: [DbusValue.Number { Bits: > 0 }, ..] },
+        ConditionHeld = all.GetValueOrDefault("ConditionResult") is not DbusValue.Number { Bits: 0 }
+            || all.GetValueOrDefault("ConditionTimestamp") is DbusValue.Number { Bits: 0 },
+        DropIns = TextsOf(all, "DropInPaths"),
+        Triggers = TextsOf(all, "TriggeredBy"),
+        WantedBy = TextsOf(all, "WantedBy").Concat(TextsOf(all, "RequiredBy")).ToValueList(),
+        Parts = TextsOf(all, "ConsistsOf"),
+    };
+
+    private static ValueList<string> TextsOf(Dictionary<string, DbusValue> all, string name) =>
+        all.GetValueOrDefault(name) is DbusValue.Array texts
+            ? texts.Items.OfType<DbusValue.Text>().Select(text => text.Value).ToValueList()
+            : [];
+
+    // The states come into messages: whatever a stranger wrote there is made safe.
+    private static string TextOf(Dictionary<string, DbusValue> all, string name) =>
+        all.GetValueOrDefault(name) is DbusValue.Text text ? SafeText.Of(text.Value) : "";
+
+    private static UnitReply<string> PathIn(DbusReply reply) => reply switch
+    {
+        DbusReply.Answered answered when answered.TextAt(0) is { } path => new UnitReply<string>.Answered(path),
+        DbusReply.Refused refused => new UnitReply<string>.Refused(refused.Name, refused.Text),
+        DbusReply.Lost lost => new UnitReply<string>.Lost(lost.Reason),
+        _ => new UnitReply<string>.Refused("", "systemd's answer makes no sense"),
+    };
+}

@@ -1,0 +1,269 @@
+using Ha.Resources.Linux.Dbus;
+
+namespace Ha.Resources.Agents.Systemd;
+
+/// <summary>One operation on one unit, carried out: asks, waits, and does what <see cref="UnitMachine"/> says.</summary>
+/// <param name="bus">systemd.</param>
+/// <param name="runFolder">/run.</param>
+/// <param name="action">start, stop, monitor, ...</param>
+/// <param name="named">The unit by the name that the cluster has for it.</param>
+/// <param name="isToStay">The cluster wants it stopped here where it finds it stopped.</param>
+/// <param name="limit">The operation's time.</param>
+internal sealed class UnitRun(
+    SystemdBus bus, string runFolder, string action, string named, bool isToStay, CancellationToken limit)
+{
+    // Its own name, once systemd has told it.
+    private string _unit = named;
+    private string _note = "";
+    private string _trouble = "systemd did not answer";
+    private UnitState? _last;
+    private bool _isPastOrder;
+    private int _jobs;
+
+    /// <summary>The unit's object, once systemd has told it; empty before.</summary>
+    public string Path { get; private set; } = "";
+
+    /// <summary>What the operation waits for, in words.</summary>
+    public string Situation => _last is null ? _trouble : UnitMachine.Show(_last);
+
+    /// <summary>What is known when the time is over; null for nothing good.</summary>
+    public UnitStep.Answer? WhenLate() => _last is null ? null : UnitMachine.WhenLate(action, _last);
+
+    /// <summary>Goes on until there is an answer, or the connection breaks, or the time is over (null).</summary>
+    public async Task<UnitStep.Answer?> OnOneConnection(TimeSpan lookInterval, int maxJobs)
+    {
+        var (connection, error) = await bus.Connect(limit).ConfigureAwait(false);
+        if (connection is null)
+        {
+            _trouble = error;
+            return null;
+        }
+
+        // Before systemd loads it: then it need not read its files again.
+        Add();
+        switch (await UnitLookup.Find(bus, connection, _unit, limit).ConfigureAwait(false))
+        {
+            case UnitReply<(string Name, string Path)>.Answered { Value: var (name, path) }:
+                if (name != _unit)
+                {
+                    UnitDropIn.Remove(runFolder, _unit);
+                    _unit = name;
+                    Add();
+                }
+
+                Path = path;
+                using (var watch = SystemdBus.Watch(connection, _unit, path))
+                {
+                    var answer = await Loop(connection, path, watch, lookInterval, maxJobs).ConfigureAwait(false);
+                    if (isToStay && answer is { ExitCode: 7 })
+                    {
+                        await TakeTriggersAlong(connection, "StopUnit").ConfigureAwait(false);
+                    }
+
+                    return answer is null ? null : Settle(answer);
+                }
+
+            case UnitReply<(string Name, string Path)>.Refused refused:
+                return OfRefusal(refused.Name, refused.Text);
+            case UnitReply<(string Name, string Path)>.Lost lost:
+                _trouble = lost.Reason;
+                return null;
+            default:
+                return null;
+        }
+    }
+
+    private void Add()
+    {
+        if (action == "start" && _note.Length == 0)
+        {
+            _note = UnitDropIn.Write(runFolder, _unit);
+        }
+    }
+
+    // A socket, a timer or a path would start beside the cluster what is to be stopped here: it stops with the unit.
+    // One that is enabled starts with it, since some programs need their sockets. What the cluster runs itself is its
+    // own affair. Dependencies are left out: the unit's own job follows, and our own unit may be on its way down.
+    private async Task TakeTriggersAlong(DbusConnection connection, string method)
+    {
+        foreach (var trigger in _last!.Triggers.Where(one => !File.Exists(UnitDropIn.PathOf(runFolder, one))))
+        {
+            if (await bus.Find(connection, trigger, limit).ConfigureAwait(false) is not UnitReply<string>.Answered path
+                || await bus.Read(connection, trigger, path.Value, limit).ConfigureAwait(false)
+                    is not UnitReply<UnitState>.Answered { Value: var state })
+            {
+                continue;
+            }
+
+            var isUp = state.Active is not ("inactive" or "failed");
+            if (method == "StopUnit" ? isUp : !isUp && state.FileState == "enabled")
+            {
+                _ = await bus.Submit(connection, method, trigger, "ignore-dependencies", limit).ConfigureAwait(false);
+                _note = method == "StopUnit" ? $"stopped {trigger}, too: it starts {_unit}" : _note;
+            }
+        }
+    }
+
+    private async Task<UnitStep.Answer?> Loop(
+        DbusConnection connection, string path, DbusWatch watch, TimeSpan lookInterval, int maxJobs)
+    {
+        UnitProgress progress = new UnitProgress.Fresh();
+        while (!limit.IsCancellationRequested && connection.LostBecause.Length == 0)
+        {
+            progress = AfterSignals(watch, progress);
+            switch (await bus.Read(connection, _unit, path, limit).ConfigureAwait(false))
+            {
+                case UnitReply<UnitState>.Answered answered:
+                    _last = answered.Value;
+                    break;
+                case UnitReply<UnitState>.Refused refused:
+                    return OfRefusal(refused.Name, refused.Text);
+                case UnitReply<UnitState>.Lost lost:
+                    _trouble = lost.Reason;
+                    return null;
+            }
+
+            // A job that is gone, and whose end nobody told: the state says what it did.
+            if (progress is UnitProgress.Asked && !_last!.HasJob)
+            {
+                progress = AfterSignals(watch, progress) is UnitProgress.Ended ended ? ended : new UnitProgress.Ended("done");
+            }
+
+            if (action == "stop" && progress is UnitProgress.Fresh)
+            {
+                await TakeTriggersAlong(connection, "StopUnit").ConfigureAwait(false);
+            }
+
+            switch (UnitMachine.Next(action, _last!, progress))
+            {
+                case UnitStep.Answer answer:
+                    return answer;
+                case UnitStep.Submit when ++_jobs > maxJobs:
+                    return new UnitStep.Answer(1, $"{Situation}, after {maxJobs} jobs");
+                case UnitStep.Submit submit:
+                    var (asked, answerNow) = await Submit(connection, submit.Method, path).ConfigureAwait(false);
+                    if (asked is null)
+                    {
+                        return answerNow;
+                    }
+
+                    progress = asked;
+                    break;
+                default:
+                    await watch.Wait(lookInterval, limit).ConfigureAwait(false);
+                    progress = await AfterWait(connection, progress).ConfigureAwait(false);
+                    break;
+            }
+        }
+
+        return null;
+    }
+
+    // Our own unit may begin to stop after the job was asked for: then the job waits for us, and is asked for anew.
+    private async Task<UnitProgress> AfterWait(DbusConnection connection, UnitProgress progress) =>
+        progress is UnitProgress.Asked && action == "stop" && !_isPastOrder
+            && await OwnUnitStops(connection).ConfigureAwait(false)
+            ? new UnitProgress.Fresh()
+            : progress;
+
+    private async Task<(UnitProgress? Asked, UnitStep.Answer? Answer)> Submit(
+        DbusConnection connection, string method, string path)
+    {
+        if (method != "StopUnit" && await LoadDropIn(connection, path).ConfigureAwait(false) is { } refusal)
+        {
+            return (null, refusal);
+        }
+
+        if (action == "start" && method == "StartUnit")
+        {
+            await TakeTriggersAlong(connection, method).ConfigureAwait(false);
+        }
+
+        _isPastOrder = method == "StopUnit" && await OwnUnitStops(connection).ConfigureAwait(false);
+        var mode = _isPastOrder ? "ignore-dependencies" : "replace";
+        switch (await bus.Submit(connection, method, _unit, mode, limit).ConfigureAwait(false))
+        {
+            case UnitReply<string>.Answered job:
+                return (new UnitProgress.Asked(job.Value), null);
+            case UnitReply<string>.Refused refused:
+                return (null, OfRefusal(refused.Name, refused.Text));
+            case UnitReply<string>.Lost lost:
+                _trouble = lost.Reason;
+                return (null, null);
+            default:
+                return (null, null);
+        }
+    }
+
+    // systemd may have had the unit loaded before the file was there.
+    private async Task<UnitStep.Answer?> LoadDropIn(DbusConnection connection, string path)
+    {
+        var file = UnitDropIn.PathOf(runFolder, _unit);
+        if (action != "start" || _last!.DropIns.Contains(file, StringComparer.Ordinal) || !File.Exists(file))
+        {
+            return null;
+        }
+
+        switch (await bus.ReloadFor(connection, _unit, path, file, limit).ConfigureAwait(false))
+        {
+            case UnitReply<string>.Refused refused:
+                _note = $"systemd does not read the cluster's addition to {_unit}: {refused.Text}";
+                break;
+            case UnitReply<string>.Lost lost:
+                _trouble = lost.Reason;
+                break;
+        }
+
+        return null;
+    }
+
+    // While systemd stops our program, a stop in the order of the units would wait for us, and we for it.
+    private async Task<bool> OwnUnitStops(DbusConnection connection) =>
+        await bus.Find(connection, UnitDropIn.OwnUnit, limit).ConfigureAwait(false) is UnitReply<string>.Answered own
+        && await bus.Read(connection, UnitDropIn.OwnUnit, own.Value, limit).ConfigureAwait(false)
+            is UnitReply<UnitState>.Answered { Value.Active: "deactivating" };
+
+    private static UnitProgress AfterSignals(DbusWatch watch, UnitProgress progress)
+    {
+        while (watch.TryTake(out var signal))
+        {
+            if (progress is UnitProgress.Asked asked && SystemdBus.JobOf(signal!) is { } ended
+                && ended.Job == asked.Job)
+            {
+                progress = new UnitProgress.Ended(ended.Result);
+            }
+        }
+
+        return progress;
+    }
+
+    private UnitStep.Answer Settle(UnitStep.Answer answer)
+    {
+        if (action == "stop" && answer.ExitCode == 0)
+        {
+            UnitDropIn.Remove(runFolder, _unit);
+        }
+
+        return answer is { ExitCode: 0, Reason: "" } ? answer with { Reason = _note } : answer;
+    }
+
+    // Errors that pass by themselves (systemd reads its files again) lead to another try.
+    private UnitStep.Answer? OfRefusal(string name, string text)
+    {
+        switch (name[(name.LastIndexOf('.') + 1)..])
+        {
+            case "NoReply" or "Timeout" or "TimedOut" or "Disconnected" or "UnknownObject" or "ServiceUnknown"
+                or "NameHasNoOwner":
+                _trouble = text;
+                return null;
+            case "NoSuchUnit" or "LoadFailed" or "InvalidName":
+                return action == "stop" ? new UnitStep.Answer(0, "") : new UnitStep.Answer(5, text);
+            case "UnitMasked":
+                return new UnitStep.Answer(5, $"{text} (systemctl unmask {_unit})");
+            case "AccessDenied" or "InteractiveAuthorizationRequired":
+                return new UnitStep.Answer(4, text);
+            default:
+                return new UnitStep.Answer(1, text);
+        }
+    }
+}

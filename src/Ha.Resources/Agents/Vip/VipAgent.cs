@@ -1,0 +1,374 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Net;
+using System.Net.NetworkInformation;
+using System.Net.Sockets;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents.BuiltIn;
+using Ha.Resources.Linux.Rtnetlink;
+
+namespace Ha.Resources.Agents.Vip;
+
+/// <summary>A virtual IP address on an interface, by netlink: no child process, about ten microseconds. The address is
+/// leased: the kernel drops it by itself when our program is gone for longer than the lease, which is long enough for a
+/// restart.</summary>
+/// <param name="ringAddresses">Addresses that the nodes of the cluster speak from; null for not known.</param>
+public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses = null) : IResourceAgents, IDisposable
+{
+    /// <summary>How long the kernel keeps an address that nobody renews.</summary>
+    public static readonly TimeSpan Lease = TimeSpan.FromSeconds(120);
+
+    /// <summary>What it says of itself.</summary>
+    public static readonly AgentMetadata Metadata = new()
+    {
+        Agent = new AgentName("ha", null, "vip"),
+        Meaning = "A virtual IP address",
+        Parameters =
+        [
+            new AgentParameter { Name = "ip", IsRequired = true, IsUnique = true, Meaning = "The address, IPv4 or IPv6" },
+            new AgentParameter { Name = "cidr_netmask", Type = "integer", Meaning = "Length of its network, where it is not the interface's" },
+            new AgentParameter { Name = "nic", Meaning = "The interface, where it is not the one in the address's network" },
+        ],
+        Actions =
+        [
+            new AgentAction { Name = "start", Timeout = TimeSpan.FromSeconds(1) },
+            new AgentAction { Name = "stop", Timeout = TimeSpan.FromSeconds(1) },
+            new AgentAction { Name = "monitor", Timeout = TimeSpan.FromSeconds(1), Interval = TimeSpan.FromSeconds(1) },
+            new AgentAction { Name = "validate-all" },
+        ],
+    };
+
+    /// <summary>What the rest of the program knows of it.</summary>
+    public static readonly BuiltInAgent Registration = new()
+    {
+        Metadata = Metadata,
+        Make = around => new VipAgent(around.RingAddresses),
+        CheckFile = AddressChecks.Of(Metadata.Agent, "ip"),
+    };
+
+    private const int MaxStopTries = 3;
+
+    private static readonly TimeSpan s_renewInterval = TimeSpan.FromSeconds(15);
+
+    private readonly Func<IReadOnlyCollection<IPAddress>> _ringAddresses = ringAddresses ?? (static () => []);
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, Held> _held = new(StringComparer.Ordinal);
+
+    /// <inheritdoc/>
+    public Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
+    {
+#pragma warning disable RS0030 // How long the kernel took.
+        var start = Stopwatch.GetTimestamp();
+#pragma warning restore RS0030
+        var (code, reason) = request.Agent.Type == "vip"
+            ? Act(request)
+            : (5, $"there is no built-in agent {SafeText.Of(request.Agent.Type)}; there is: vip");
+        var status = code == 5 ? OperationStatus.NotInstalled : OperationStatus.Done;
+        return Task.FromResult(new AgentResult(status, code, reason, Stopwatch.GetElapsedTime(start)));
+    }
+
+    /// <summary>Stops renewing; the addresses stay until their leases end.</summary>
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            foreach (var held in _held.Values)
+            {
+                held.Dispose();
+            }
+
+            _held.Clear();
+        }
+    }
+
+    private (int Code, string Reason) Act(AgentRequest request)
+    {
+        if (!IPAddress.TryParse(request.Parameters.GetValueOrDefault("ip"), out var address))
+        {
+            return (6, $"parameter ip is '{SafeText.Of(request.Parameters.GetValueOrDefault("ip") ?? "")}', which is no address");
+        }
+
+        var most = address.AddressFamily == AddressFamily.InterNetworkV6 ? 128 : 32;
+        var prefixText = request.Parameters.GetValueOrDefault("cidr_netmask");
+        var prefix = most;
+        if (prefixText is not null
+            && (!int.TryParse(prefixText, NumberStyles.None, CultureInfo.InvariantCulture, out prefix) || prefix < 1
+                || prefix > most))
+        {
+            return (6, $"parameter cidr_netmask is '{SafeText.Of(prefixText)}'; write 1 to {most}");
+        }
+
+        if (request.Action is "validate-all")
+        {
+            return (0, "");
+        }
+
+        if (request.Action is not ("start" or "stop" or "monitor"))
+        {
+            return (3, $"ha:vip has no action {SafeText.Of(request.Action)}");
+        }
+
+        var nic = request.Parameters.GetValueOrDefault("nic");
+        var place = new VipPlace(
+            VipChecks.WithoutScope(address), nic is null ? (int)ScopeOf(address) : Netlink.IndexOf(nic),
+            Netlink.IndexOf("lo"), _ringAddresses);
+        var all = Netlink.List(out var error);
+        if (error != 0)
+        {
+            return (1, $"the kernel does not say which addresses this host has: error {error}");
+        }
+
+        var forms = VipChecks.Forms(place, all);
+        var own = forms.FirstOrDefault(form => VipChecks.IsHostsOwn(place, form, all));
+        if (own is not null)
+        {
+            // Nothing of ours is here, so there is nothing to stop.
+            Release(request.ResourceId);
+            return (request.Action == "stop" ? 0 : 6,
+                $"{own.Address} is this host's own address, on {NameOf(own.Device)}: write one into parameter ip that no host has");
+        }
+
+        return request.Action switch
+        {
+            "start" => Start(request, place, nic, prefixText is null ? null : prefix),
+            "stop" => Stop(request, place, forms),
+            _ => Monitor(request, place, forms),
+        };
+    }
+
+    private (int Code, string Reason) Start(AgentRequest request, VipPlace place, string? nic, int? prefix)
+    {
+        if (place is { Address.IsIPv6LinkLocal: true, Device: 0 } && nic is null)
+        {
+            return (6, $"{place.Address} is a link-local address, which every interface has room for; name one with parameter nic");
+        }
+
+        if (place.RingAddresses().Contains(place.Address))
+        {
+            // Its node would be thrown out of the cluster.
+            return (6, $"{place.Address} is the address that a node of this cluster speaks from: write one into parameter ip that no host has");
+        }
+
+        var (device, connected, error) = DeviceFor(place, nic);
+        if (device is null)
+        {
+            return (5, error);
+        }
+
+        var index = Netlink.IndexOf(device.Name);
+        var held = new Held(place with { Device = index }, device.Name, prefix ?? connected);
+        var result = held.Take();
+        if (result != 0)
+        {
+            held.Dispose();
+            return (1, $"the kernel does not take {place.Address}/{prefix ?? connected} on {device.Name}: error {result}");
+        }
+
+        Hold(request.ResourceId, held);
+        if (device.GetPhysicalAddress() is var card && card.GetAddressBytes().Length == 6)
+        {
+            _ = AddressAnnouncer.Announce(place.Address, index, card, held.Ended);
+        }
+
+        return (0, "");
+    }
+
+    // "Stopped" is said when the kernel's list has no form of the address any more, and not before.
+    private (int Code, string Reason) Stop(
+        AgentRequest request, VipPlace place, IReadOnlyList<AddressMessage> forms)
+    {
+        Release(request.ResourceId);
+        var result = 0;
+        for (var tries = 0; forms.Count > 0 && tries < MaxStopTries; tries++)
+        {
+            foreach (var form in forms)
+            {
+                result = Remove(form);
+            }
+
+            forms = VipChecks.Forms(place, Netlink.List(out var error));
+            if (error != 0)
+            {
+                return (1, $"the kernel does not say whether {place.Address} is gone: error {error}");
+            }
+        }
+
+        return forms.Count == 0 ? (0, "") : (1, $"the kernel does not let {place.Address} go: error {result}");
+    }
+
+    private (int Code, string Reason) Monitor(
+        AgentRequest request, VipPlace place, IReadOnlyList<AddressMessage> forms)
+    {
+        if (forms.Count == 0)
+        {
+            return (7, "");
+        }
+
+        var found = forms.FirstOrDefault(form => place.Device == 0 || form.Device == place.Device);
+        if (found is null || (place.Device == 0 && request.Parameters.ContainsKey("nic")))
+        {
+            return (1, $"it is on {NameOf(forms[0].Device)}, and parameter nic names {SafeText.Of(request.Parameters["nic"])}");
+        }
+
+        // After a restart of our program the address is still there: its lease goes on.
+        var device = NameOf(found.Device);
+        lock (_gate)
+        {
+            if (!_held.TryGetValue(request.ResourceId, out var held) || held.Device != found.Device)
+            {
+                held?.Dispose();
+                _held[request.ResourceId] = held = new Held(place with { Device = found.Device }, device, found.Prefix);
+                _ = VipChecks.IsLasting(found) ? held.Take() : 0;
+            }
+        }
+
+        return NetworkInterface.GetAllNetworkInterfaces().FirstOrDefault(one => one.Name == device)
+            is null or { OperationalStatus: OperationalStatus.Down }
+            ? (1, $"{device} is down")
+            : (0, "");
+    }
+
+    private void Hold(string resource, Held held)
+    {
+        lock (_gate)
+        {
+            Release(resource);
+            _held[resource] = held;
+        }
+    }
+
+    private void Release(string resource)
+    {
+        lock (_gate)
+        {
+            if (_held.Remove(resource, out var held))
+            {
+                held.Dispose();
+            }
+        }
+    }
+
+    // The device that the parameter names, or the one whose network the address is in.
+    private static (NetworkInterface? Device, int Prefix, string Error) DeviceFor(VipPlace place, string? name)
+    {
+        var most = place.Address.GetAddressBytes().Length * 8;
+        foreach (var device in NetworkInterface.GetAllNetworkInterfaces())
+        {
+            var network = device.GetIPProperties().UnicastAddresses.FirstOrDefault(own =>
+                own.Address.AddressFamily == place.Address.AddressFamily && own.PrefixLength > 0
+                && !VipChecks.WithoutScope(own.Address).Equals(place.Address)
+                && VipChecks.NetworkOf(own.Address, own.PrefixLength).Contains(place.Address));
+            if (name is not null ? device.Name == name
+                : place.Device != 0 ? Netlink.IndexOf(device.Name) == place.Device : network is not null)
+            {
+                return (device, network?.PrefixLength ?? most, "");
+            }
+        }
+
+        return (null, 0, name is null
+            ? $"no interface is in the network of {place.Address}; name one with parameter nic"
+            : $"there is no interface {SafeText.Of(name)}");
+    }
+
+    private static long ScopeOf(IPAddress address) =>
+        address.AddressFamily == AddressFamily.InterNetworkV6 ? address.ScopeId : 0;
+
+    private static string NameOf(int device) =>
+        NetworkInterface.GetAllNetworkInterfaces().FirstOrDefault(one => Netlink.IndexOf(one.Name) == device)?.Name
+        ?? $"interface {device}";
+
+    // Without this the kernel takes the other addresses of a network away with the one that came first.
+    private static int Remove(AddressMessage form)
+    {
+        LetOthersStay(NameOf(form.Device));
+        return Netlink.Delete(form.Device, form.Address, form.Prefix) is var result
+            and not (Netlink.Absent or Netlink.NoDevice) ? result : 0;
+    }
+
+    // Source: promote_secondaries in the kernel's ip-sysctl.
+    private static void LetOthersStay(string device)
+    {
+        try
+        {
+            var path = $"/proc/sys/net/ipv4/conf/{device}/promote_secondaries";
+            if (File.Exists(path) && File.ReadAllText(path).Trim() == "0")
+            {
+                File.WriteAllText(path, "1");
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // In a container these may be read-only; the addresses of other resources come back by their monitors.
+        }
+    }
+
+    /// <summary>An address that is ours, with its lease.</summary>
+    private sealed class Held : IDisposable
+    {
+        private readonly Lock _gate = new();
+        private readonly CancellationTokenSource _end = new();
+        private readonly VipPlace _place;
+        private readonly string _name;
+        private readonly int _prefix;
+        private readonly Timer _renewal;
+
+        public Held(VipPlace place, string name, int prefix)
+        {
+            _place = place;
+            _name = name;
+            _prefix = prefix;
+            _renewal = new Timer(_ => Renew(), null, s_renewInterval, s_renewInterval);
+        }
+
+        public int Device => _place.Device;
+
+        public CancellationToken Ended => _end.Token;
+
+        /// <summary>Sets it, in one form alone: what others left here for good would outlive our lease, and its route
+        /// would end with it.</summary>
+        /// <returns>0, or the kernel's error number.</returns>
+        public int Take()
+        {
+            LetOthersStay(_name);
+            foreach (var form in VipChecks.Forms(_place, Netlink.List(out _)))
+            {
+                if (form.Device != Device || form.Prefix != _prefix || VipChecks.IsLasting(form))
+                {
+                    _ = Remove(form);
+                }
+            }
+
+            return Set() is var result and not Netlink.Exists ? result : 0;
+        }
+
+        // Whoever disposes waits for a renewal that is on its way: after a stop nothing may come back.
+        public void Dispose()
+        {
+            lock (_gate)
+            {
+                _end.Cancel();
+                _renewal.Dispose();
+            }
+        }
+
+        // An address that somebody took away does not come back by renewal.
+        private void Renew()
+        {
+            lock (_gate)
+            {
+                if (!_end.IsCancellationRequested && Netlink.List(out _).Any(one => one.Device == Device
+                    && one.Prefix == _prefix && one.Address.Equals(_place.Address) && !VipChecks.IsLasting(one)))
+                {
+                    _ = Set();
+                }
+            }
+        }
+
+        private int Set() => Netlink.Add(
+            new AddressMessage(true, Device, _place.Address, _prefix, (uint)Lease.TotalSeconds)
+            {
+                LeavesRoute = NetworkRoutes.IsHostsOwn(_name, _place.Address, _prefix),
+            });
+    }
+}

@@ -1,0 +1,38 @@
+using Akka.Event;
+using Ha.Hocon;
+
+namespace Ha.Resources.Linux;
+
+/// <summary>Log lines on the standard error: one each, with the priority that the journal reads.</summary>
+public sealed class ConsoleLog(LogLevel least, TextWriter? target = null)
+{
+    private readonly Lock _gate = new();
+
+    /// <summary>Writes one line.</summary>
+    public void Write(LogLevel level, string source, string text)
+    {
+        if (level < least)
+        {
+            return;
+        }
+
+        var priority = level switch
+        {
+            LogLevel.ErrorLevel => 3,
+            LogLevel.WarningLevel => 4,
+            LogLevel.InfoLevel => 6,
+            _ => 7,
+        };
+#pragma warning disable RS0030 // The log's time is the time of day.
+        var time = DateTimeOffset.UtcNow;
+#pragma warning restore RS0030
+        lock (_gate)
+        {
+            (target ?? Console.Error).WriteLine($"<{priority}>{time:HH:mm:ss.fff} {source}: {Escape(text)}");
+        }
+    }
+
+    private static string Escape(string text) => !text.Any(PlainText.IsHidden) ? text
+        : string.Concat(text.Select(letter => !PlainText.IsHidden(letter) ? letter.ToString()
+            : letter == '\n' ? " | " : letter > 0xff ? $"\\u{(int)letter:x4}" : $"\\x{(int)letter:x2}"));
+}

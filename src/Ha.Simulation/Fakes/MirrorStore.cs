@@ -1,0 +1,131 @@
+using Ha.Actors.Replication;
+
+namespace Ha.Simulation.Fakes;
+
+/// <summary>The production store on real files, beside a simulated disk: it gets the same writes. A crash in the middle
+/// of one leaves the files as a disk may have them then: some of the sectors that were written, the last one torn.
+/// </summary>
+internal sealed class MirrorStore : IDisposable
+{
+    private const int SectorBytes = 512;
+    private const string Memory = "/dev/shm";
+
+    private static int s_count;
+
+    private readonly Random _random;
+    private readonly string _folder;
+    private SqliteLogStore _store;
+    private int _number;
+
+    public MirrorStore(Random random)
+    {
+        _random = random;
+        _folder = Path.Combine(
+            Directory.Exists(Memory) ? Memory : Path.GetTempPath(),
+            $"ha-mirror-{Environment.ProcessId}-{Interlocked.Increment(ref s_count)}");
+        _store = New(out _);
+    }
+
+    private string LogPath => Path.Combine(_folder, $"{_number}", "log.db");
+
+    private string[] Files => [LogPath, LogPath + "-wal"];
+
+    /// <summary>A write that is on disk.</summary>
+    public void Write(Func<ILogStore, Task> write) => Must.Hold(write(_store).IsCompletedSuccessfully);
+
+    /// <summary>An empty disk.</summary>
+    public void Forget()
+    {
+        _store.Dispose();
+        Directory.Delete(Path.Combine(_folder, $"{_number}"), recursive: true);
+        _store = New(out _);
+    }
+
+    /// <summary>Power goes, perhaps during a write.</summary>
+    /// <returns>What is found afterwards.</returns>
+    public LogOpening Crash(Func<ILogStore, Task>? write)
+    {
+        var left = Files.Select(Read).ToArray();
+        if (write is not null)
+        {
+            Write(write);
+            var whole = Files.Select(Read).ToArray();
+            // The log file is synced before the first page of it goes to the database.
+            var isInLog = left[0].AsSpan().SequenceEqual(whole[0]) || _random.Next(2) == 0;
+            left = isInLog ? [left[0], Torn(left[1], whole[1])] : [Torn(left[0], whole[0]), whole[1]];
+        }
+
+        _store.Dispose();
+        Directory.Delete(Path.Combine(_folder, $"{_number}"), recursive: true);
+        _number++;
+        Directory.CreateDirectory(Path.Combine(_folder, $"{_number}"));
+        foreach (var (path, bytes) in Files.Zip(left))
+        {
+            File.WriteAllBytes(path, bytes);
+        }
+
+        _number--;
+        _store = New(out var opening);
+        return opening;
+    }
+
+    public void Dispose()
+    {
+        _store.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    private SqliteLogStore New(out LogOpening opening)
+    {
+        _number++;
+        var store = new SqliteLogStore(LogPath);
+        var opened = store.Open(default);
+        Must.Hold(opened.IsCompletedSuccessfully);
+        opening = opened.Result;
+        return store;
+    }
+
+    private static byte[] Read(string path)
+    {
+        if (!File.Exists(path))
+        {
+            return [];
+        }
+
+        using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        var bytes = new byte[file.Length];
+        file.ReadExactly(bytes);
+        return bytes;
+    }
+
+    // Sectors that differ came in their order up to some place, or any of them in any order.
+    private byte[] Torn(byte[] before, byte[] after)
+    {
+        var bytes = new byte[Math.Max(before.Length, after.Length)];
+        before.CopyTo(bytes, 0);
+        var changed = Enumerable.Range(0, (after.Length + SectorBytes - 1) / SectorBytes)
+            .Where(sector => !Sector(before, sector).SequenceEqual(Sector(after, sector))).ToList();
+        var reached = _random.Next(changed.Count + 1);
+        var isInOrder = _random.Next(2) == 0;
+        for (var index = 0; index < changed.Count; index++)
+        {
+            if (isInOrder ? index < reached : _random.Next(4) > 0)
+            {
+                Sector(after, changed[index]).CopyTo(bytes.AsSpan(changed[index] * SectorBytes));
+            }
+            else if (isInOrder && index == reached)
+            {
+                var torn = Sector(after, changed[index]);
+                torn[..(torn.Length / 2)].CopyTo(bytes.AsSpan(changed[index] * SectorBytes));
+            }
+        }
+
+        return bytes;
+    }
+
+    private static ReadOnlySpan<byte> Sector(byte[] bytes, int number)
+    {
+        var start = Math.Min(bytes.Length, number * SectorBytes);
+        return bytes.AsSpan(start, Math.Min(SectorBytes, bytes.Length - start));
+    }
+}

@@ -1,0 +1,288 @@
+using System.Globalization;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents.Vip;
+using Ha.Vrrp.Cluster;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Protocol;
+
+namespace Ha.Simulation.Fakes;
+
+/// <summary>The real-time process of one virtual router on one simulated host, with the machine of production, and the
+/// program's care for it. It goes on while the program is gone; when the host stands still, the kernel keeps its
+/// address for the length of the lease.</summary>
+internal sealed class SimulatedRouter
+{
+    private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(2.5);
+    private static readonly TimeSpan s_heartbeat = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_round = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan s_forming = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(10);
+
+    private readonly SimulatedRouters _all;
+    private readonly ClusterRouter _router;
+    private readonly VirtualRouterSettings _settings;
+    private readonly VirtualRouterEffect[] _buffer = new VirtualRouterEffect[VirtualRouterMachine.MaxEffects];
+    private readonly int _boot;
+    private VirtualRouterState _state = VirtualRouterState.Initial;
+    private TimeSpan _movedAt;
+    private TimeSpan _renewedAt;
+    private TimeSpan _activeAt;
+    private bool _isInstalled;
+    private bool _isUnderWay;
+    private bool _isReported = true;
+    private long _token;
+    private ulong _epoch;
+    private int _program;
+
+    public SimulatedRouter(
+        SimulatedRouters all, SimulatedHost host, ClusterRouter router, VirtualRouterSettings settings)
+    {
+        (_all, Host, _router, _settings) = (all, host, router, settings);
+        _boot = host.Truth.Boots;
+        _program = host.Program;
+        _movedAt = _activeAt = all.Now;
+        Do(VirtualRouterEvent.Start(all.AddressOf(host), isLinkUp: true));
+        Do(VirtualRouterEvent.Of(VirtualRouterEventKind.BoundChanged));
+        Beat();
+        Care();
+    }
+
+    public SimulatedHost Host { get; }
+
+    public string Id => _settings.Id;
+
+    public bool IsFenced => _settings.Class == VipClass.Fenced;
+
+    public bool IsActive => _state.Role == VirtualRouterRole.Active;
+
+    /// <summary>The process is there: same boot, not ended.</summary>
+    public bool IsThere => !IsEnded && Host.Truth.IsPowered && Host.Truth.Boots == _boot;
+
+    public bool IsEnded { get; private set; }
+
+    /// <summary>Clients get an answer from it.</summary>
+    public bool Holds => IsThere && _isInstalled && _all.Now - _movedAt < s_lease;
+
+    /// <summary>Ends it: it resigns.</summary>
+    public void End()
+    {
+        Do(VirtualRouterEvent.Stop(resigns: true));
+        IsEnded = true;
+    }
+
+    /// <summary>A grant of a committed intent.</summary>
+    public void Grant(ulong epoch)
+    {
+        (_epoch, _renewedAt, _isReported) = (epoch, _all.Now, true);
+        Do(VirtualRouterEvent.Granted(epoch, Nanoseconds(_all.Now + _router.GrantLength)));
+    }
+
+    /// <summary>An order of the policy engine.</summary>
+    public void Order(VirtualRouterEventKind kind)
+    {
+        _epoch = 0;
+        Do(VirtualRouterEvent.Of(kind));
+        _isReported = true;
+    }
+
+    /// <summary>An advert of another host.</summary>
+    public void Hear(in VrrpAdvert advert, VrrpAddress from)
+    {
+        if (IsThere && !_all.IsStill(Host))
+        {
+            Do(VirtualRouterEvent.AdvertReceived(advert, from, Nanoseconds(_all.Now), isFromMember: true));
+        }
+    }
+
+    private void Do(VirtualRouterEvent happened)
+    {
+        if (!IsThere)
+        {
+            return;
+        }
+
+        var effects = new EffectBuffer(_buffer);
+        _state = VirtualRouterMachine.Step(_settings, _state, happened, Nanoseconds(_all.Now), ref effects);
+        foreach (var effect in effects.Effects.ToArray())
+        {
+            CarryOut(effect);
+        }
+
+        WakeLater();
+    }
+
+    private void CarryOut(in VirtualRouterEffect effect)
+    {
+        switch (effect.Kind)
+        {
+            case VirtualRouterEffectKind.InstallAddresses:
+                _isInstalled = true;
+                _all.Installed(this);
+                break;
+            case VirtualRouterEffectKind.RemoveAddresses:
+                _isInstalled = false;
+                break;
+            case VirtualRouterEffectKind.SendAdvert:
+                _all.Carry(this, new VrrpAdvert
+                {
+                    Version = _settings.Version,
+                    Vrid = _settings.Vrid,
+                    Priority = effect.Priority,
+                    IntervalCs = effect.IntervalCs,
+                });
+                break;
+            case VirtualRouterEffectKind.Became:
+                _isReported = false;
+                _all.Tell(Host.Name, $"{Id} is {effect.To}: {effect.Cause}");
+                break;
+        }
+    }
+
+    private void WakeLater()
+    {
+        var token = ++_token;
+        if (_state.NextDeadline != VirtualRouterTimes.Never)
+        {
+            var at = TimeSpan.FromTicks((_state.NextDeadline / 100) + 1);
+            _all.After(at > _all.Now ? at - _all.Now : TimeSpan.Zero, () => Expire(token));
+        }
+    }
+
+    // A host that stands still wakes nobody.
+    private void Expire(long token)
+    {
+        if (token != _token || !IsThere)
+        {
+            return;
+        }
+
+        if (_all.IsStill(Host))
+        {
+            _all.After(s_heartbeat, () => Expire(token));
+            return;
+        }
+
+        Do(VirtualRouterEvent.TimerExpired);
+    }
+
+    // The kernel's lease is renewed as long as the process moves.
+    private void Beat()
+    {
+        if (!IsThere)
+        {
+            return;
+        }
+
+        if (!_all.IsStill(Host) && (_all.Now - _movedAt < s_lease || !_isInstalled))
+        {
+            _movedAt = _all.Now;
+        }
+        else if (!_all.IsStill(Host))
+        {
+            // It slept for longer than the lease: its timers say so first.
+            Do(VirtualRouterEvent.TimerExpired);
+            _movedAt = _all.Now;
+        }
+
+        _all.After(s_heartbeat, Beat);
+    }
+
+    private void Care()
+    {
+        if (!IsThere)
+        {
+            return;
+        }
+
+        if (Host is { View: { } view, Running.IsPaused: false } && !_all.IsStill(Host))
+        {
+            Round(view);
+        }
+
+        _all.After(s_round, Care);
+    }
+
+    private void Round(ReplicaView view)
+    {
+        if (_program != Host.Program)
+        {
+            // A new program finds the process, with its grant.
+            (_program, _isUnderWay, _activeAt) = (Host.Program, false, _all.Now);
+            _epoch = IsFenced && IsActive ? _state.Epoch : 0;
+            _isReported = IsActive;
+        }
+
+        _activeAt = view.IsActive ? _all.Now : _activeAt;
+        var wish = RouterWish.Of(new RouterScene
+        {
+            Router = _router,
+            HasQuorum = view.IsActive
+                || (view.Epoch is EpochState.Inactive { IsQuorate: true } && _all.Now - _activeAt < s_forming),
+            Role = _state.Role,
+            Rank = (int)Host.Number,
+            Candidates = (int)Host.Number,
+            HasGrant = _epoch > 0,
+        });
+        if (_state.HasQuorum != wish.HasQuorum)
+        {
+            _epoch = wish.HasQuorum ? _epoch : 0;
+            Do(VirtualRouterEvent.Of(VirtualRouterEventKind.QuorumChanged, wish.HasQuorum));
+        }
+
+        if (wish.RenewsGrant && _epoch > 0 && _all.Now - _renewedAt >= _router.GrantLength / 3)
+        {
+            _renewedAt = _all.Now;
+            Do(VirtualRouterEvent.Granted(_epoch, Nanoseconds(_all.Now + _router.GrantLength)));
+        }
+
+        if (view.IsActive && !_isUnderWay)
+        {
+            Report(view, wish);
+        }
+    }
+
+    private void Report(ReplicaView view, RouterWish wish)
+    {
+        var known = view.Cib.Status.Find(Host.Name)?.Attributes.SelectMany(set => set.Values)
+            .FirstOrDefault(pair => pair.Name == RouterWish.ScoreName(Id)).Value;
+        var score = wish.Score?.ToString(CultureInfo.InvariantCulture);
+        if (known != score)
+        {
+            Propose(new CibChange.SetAttribute(Host.Name, RouterWish.ScoreName(Id), score, IsPermanent: false, ""), null);
+        }
+        else if (IsActive && !_isReported && !IsFenced)
+        {
+            if (HostView.IsPromoted(view.Cib, Host.Name, Id))
+            {
+                _isReported = true;
+                return;
+            }
+
+            Propose(
+                new CibChange.TakeRole(
+                    Host.Name, Id, $"{Host.Name}-{_all.NextNumber()}", "the active router was silent",
+                    Host.Seconds),
+                () => _isReported = true);
+        }
+    }
+
+    private void Propose(CibChange change, Action? done)
+    {
+        _isUnderWay = true;
+        var program = _program;
+        _all.Propose(Host, change, s_deadline, isOk =>
+        {
+            if (program == _program)
+            {
+                _isUnderWay = false;
+                if (isOk)
+                {
+                    done?.Invoke();
+                }
+            }
+        });
+    }
+
+    private static long Nanoseconds(TimeSpan at) => at.Ticks * 100;
+}

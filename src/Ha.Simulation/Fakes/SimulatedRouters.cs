@@ -1,0 +1,95 @@
+using System.Globalization;
+using System.Net;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents.Vip;
+using Ha.Vrrp.Cluster;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Protocol;
+
+namespace Ha.Simulation.Fakes;
+
+/// <summary>All virtual routers of a simulated cluster, and the LAN between them: hosts hear each other on it as their
+/// engines do. Checks S25: an address of class fenced is never on two hosts.</summary>
+internal sealed class SimulatedRouters(SimulatedCluster cluster)
+{
+    private static readonly TimeSpan s_flight = TimeSpan.FromMilliseconds(1);
+
+    private readonly List<SimulatedRouter> _routers = [];
+    private long _number;
+
+    /// <summary>Tests only: a demotion or stop of a fenced router says that it is done, and nothing is done.</summary>
+    public bool ForgetsRelease { get; set; }
+
+    public TimeSpan Now => cluster.Scheduler.Now;
+
+    public DateTimeOffset WallClock => cluster.Scheduler.WallClock;
+
+    /// <summary>Hosts from which clients get an answer now.</summary>
+    public IReadOnlyList<string> Holders(string id) =>
+        [.. _routers.Where(router => router.Id == id && router.Holds).Select(router => router.Host.Name)];
+
+    /// <summary>The process of a resource on a host; null for none.</summary>
+    public SimulatedRouter? Find(SimulatedHost host, string id) =>
+        _routers.Find(router => router.Host == host && router.Id == id && router.IsThere);
+
+    /// <summary>Starts one.</summary>
+    public void Start(SimulatedHost host, string id, ValueMap<string> parameters)
+    {
+        _routers.RemoveAll(router => !router.IsThere);
+        var (cluster, mistakes) = VirtualRouterParameters.Read(id, parameters);
+        Must.Hold(mistakes.IsEmpty);
+        var address = VrrpAddress.Of(IPAddress.Parse(cluster!.Router.Addresses[0].Text.Split('/')[0]));
+        _routers.Add(new SimulatedRouter(this, host, cluster, new VirtualRouterSettings
+        {
+            Id = id,
+            Vrid = (byte)cluster.Router.Vrid,
+            Interface = "eth0",
+            Addresses = [new VirtualAddress(address, 24, "", IsAdvertised: true)],
+            Advertised = [address],
+            Priority = (byte)(RouterWish.BasePriority - host.Number),
+            IntervalNs = cluster.Router.Interval.Ticks * 100,
+            Preempt = false,
+            Class = cluster.Class == "fenced" ? VipClass.Fenced : VipClass.Free,
+        }));
+    }
+
+    public VrrpAddress AddressOf(SimulatedHost host) =>
+        VrrpAddress.Of(IPAddress.Parse(string.Create(CultureInfo.InvariantCulture, $"10.0.0.{host.Number}")));
+
+    public bool IsStill(SimulatedHost host) => cluster.Network.IsStill(host.Number);
+
+    public void After(TimeSpan delay, Action act) => cluster.Scheduler.After(delay, act);
+
+    public void Tell(string host, string text) => cluster.Tell(host, text);
+
+    public long NextNumber() => ++_number;
+
+    /// <summary>An advert flies to whoever can hear it.</summary>
+    public void Carry(SimulatedRouter from, VrrpAdvert advert)
+    {
+        var source = AddressOf(from.Host);
+        foreach (var other in _routers.Where(other => other != from && other.Id == from.Id && other.IsThere).ToList())
+        {
+            if (cluster.Network.Hears(other.Host.Number, from.Host.Number))
+            {
+                After(s_flight, () => other.Hear(advert, source));
+            }
+        }
+    }
+
+    /// <summary>An address was set: is it the only one?</summary>
+    public void Installed(SimulatedRouter router)
+    {
+        var holders = Holders(router.Id).Append(router.Host.Name).Distinct(StringComparer.Ordinal).ToList();
+        if (router.IsFenced && holders.Count > 1)
+        {
+            cluster.Violate($"S25: the fenced address of {router.Id} is on {string.Join(" and ", holders)}");
+        }
+    }
+
+    public void Propose(SimulatedHost host, CibChange change, TimeSpan deadline, Action<bool> answered) =>
+        cluster.Ask(host, new ReplicaMessage.Propose(
+            $"{host.Name}-{host.Program}-router-{NextNumber()}", host.Name, change, deadline),
+            outcome => answered(outcome is ChangeOutcome.Ok));
+}

@@ -1,0 +1,76 @@
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents.Vip;
+using Ha.Vrrp.Cluster;
+using Ha.Vrrp.Network;
+using Ha.Vrrp.Protocol;
+
+namespace Ha.Vrrp.Config;
+
+/// <summary>Makes of a virtual router of the cluster what one host does. Priorities and ranks come later, from the
+/// policy engine's order.</summary>
+public static class MemberPlanner
+{
+    /// <summary>Plans.</summary>
+    /// <param name="cluster">As it was read.</param>
+    /// <param name="node">This host.</param>
+    /// <param name="addressesOf">The addresses of an interface; null when there is no such interface.</param>
+    /// <returns>The plan, null when there are mistakes; and each mistake.</returns>
+    public static (VrrpPlan? Plan, IReadOnlyList<string> Mistakes) Of(
+        ClusterRouter cluster, string node, Func<string, IReadOnlyList<InterfaceAddress>?> addressesOf)
+    {
+        var own = cluster.Unicast.FirstOrDefault(text => IsHere(text, addressesOf(cluster.Router.Interface)));
+        if (!cluster.Unicast.IsEmpty && own is null)
+        {
+            return (null, [$"unicast names no address of {cluster.Router.Interface} on this host"]);
+        }
+
+        var others = cluster.Unicast.Where(text => text != own).ToList();
+        var router = cluster.Router with
+        {
+            Members =
+            [
+                new VrrpMember { Node = node, Priority = RouterWish.BasePriority, Address = own ?? "" },
+                .. cluster.HasForeignPeers
+                    ? [] : others.Select(text => new VrrpMember { Node = text, Address = text }),
+            ],
+            Peers = cluster.HasForeignPeers
+                ? others.Select(text => new VrrpAddressText(text, Origin.None)).ToValueList() : [],
+        };
+        var hasBoth = router.Addresses.Select(address => address.Text.Contains(':', StringComparison.Ordinal))
+            .Distinct().Count() > 1;
+        var section = new VrrpSection
+        {
+            Routers = [router],
+            SyncGroups = hasBoth ? [new VrrpSyncGroup(router.Id, [router.Id], Origin.None)] : [],
+        };
+        var (plan, mistakes) = VrrpPlanner.Of(section, node, addressesOf);
+        return plan is null
+            ? (null, [.. mistakes.Select(text => text.TrimStart(':', ' '))])
+            : (plan with { Routers = [.. plan.Routers.Select(one => Classed(one, cluster))] }, []);
+    }
+
+    /// <summary>True while one of the addresses is set on this host.</summary>
+    public static bool IsHeld(ClusterRouter cluster) => cluster.Router.Addresses.Concat(cluster.Router.MoreAddresses)
+        .Any(address => VrrpAddress.TryParse(address.Text.Split(' ', '/')[0], out var parsed)
+            && !parsed.IsNone && InterfaceAddresses.IsSet(parsed));
+
+    private static RouterPlan Classed(RouterPlan plan, ClusterRouter cluster) => plan with
+    {
+        Rank = 0,
+        Settings = plan.Settings with
+        {
+            Class = cluster.Class switch
+            {
+                "bound" => VipClass.Bound,
+                "fenced" => VipClass.Fenced,
+                _ => VipClass.Free,
+            },
+            BoundTo = cluster.BoundTo,
+            YieldsWithoutQuorum = !cluster.KeepsWithoutQuorum,
+            HasForeignPeers = cluster.HasForeignPeers,
+        },
+    };
+
+    private static bool IsHere(string text, IReadOnlyList<InterfaceAddress>? own) =>
+        VrrpAddress.TryParse(text, out var address) && (own?.Any(one => one.Address == address) ?? false);
+}

@@ -1,0 +1,101 @@
+using Ha.Resources.Agents;
+using Ha.Vrrp.Config.Routes;
+using Ha.Vrrp.Network;
+using Ha.Vrrp.Protocol;
+
+namespace Ha.Vrrp.Config;
+
+/// <summary>Reads the routes and rules that a virtual router has beside its addresses, and says what on this host is
+/// wrong with them.</summary>
+internal sealed class RoutePlanner
+{
+    // Where keepalived begins: behind what people write themselves, before the kernel's own rules.
+    private const uint LastPlace = 16384;
+
+    private readonly List<(VrrpAddressText Text, Route Route)> _routes = [];
+    private readonly List<(VrrpAddressText Text, RoutingRule Rule)> _rules = [];
+
+    /// <summary>Reads them.</summary>
+    /// <param name="router">The router.</param>
+    /// <param name="mistakes">Takes what cannot be understood.</param>
+    public RoutePlanner(VrrpRouter router, List<string> mistakes)
+    {
+        foreach (var text in router.Routes)
+        {
+            var (route, problem) = RouteText.Read(text.Text);
+            if (route is null)
+            {
+                mistakes.Add($"{text.Origin}: the route '{SafeText.Of(text.Text)}' cannot be set: {SafeText.Of(problem)}");
+                continue;
+            }
+
+            _routes.Add((text, route));
+        }
+
+        foreach (var text in router.Rules)
+        {
+            var (rule, problem) = RuleText.Read(text.Text);
+            if (rule is null)
+            {
+                mistakes.Add($"{text.Origin}: the rule '{SafeText.Of(text.Text)}' cannot be set: {SafeText.Of(problem)}");
+                continue;
+            }
+
+            _rules.Add((text, rule));
+        }
+    }
+
+    /// <summary>Gives a router of one family what is its own; a router that is alone has all.</summary>
+    public VirtualRouterSettings AddTo(VirtualRouterSettings settings, bool isAlone)
+    {
+        var routes = _routes.Where(item => isAlone || IsIpv6(item.Route) == settings.IsIpv6).ToList();
+        var rules = _rules.Where(item => isAlone || item.Rule.IsIpv6 == settings.IsIpv6).ToList();
+        return settings with
+        {
+            Routes = [.. routes.Select(item => item.Route)],
+            Rules = [.. rules.Select(item => item.Rule)],
+            RouteTexts = [.. routes.Select(item => item.Text.Text), .. rules.Select(item => item.Text.Text)],
+        };
+    }
+
+    /// <summary>Says which tables and interfaces of them this host does not have.</summary>
+    public static void Check(RouterPlan plan, Func<string, bool> hasInterface, List<string> mistakes)
+    {
+        var (router, settings) = (plan.Source, plan.Settings);
+        var tables = settings.Routes.Select(route => (route.Table, Place: router.PlaceOf("routes")))
+            .Concat(settings.Rules.Select(rule => (rule.Table, Place: router.PlaceOf("rules"))));
+        foreach (var (table, place) in tables.Distinct()
+            .Where(item => item.Table.Length > 0 && RouteTables.NumberOf(item.Table) == 0))
+        {
+            mistakes.Add($"{place}: there is no routing table '{SafeText.Of(table)}'; write its number, or name it in /etc/iproute2/rt_tables");
+        }
+
+        foreach (var name in settings.Routes.SelectMany(route => route.Hops).Select(hop => hop.Device)
+            .Distinct(StringComparer.Ordinal).Where(name => name.Length > 0 && !hasInterface(name)))
+        {
+            mistakes.Add($"{router.PlaceOf("routes")}: there is no interface {SafeText.Of(name)} on this host; 'ip link' shows which there are");
+        }
+    }
+
+    /// <summary>Gives each rule that has none a place of its own.</summary>
+    public static IReadOnlyList<RouterPlan> Numbered(IReadOnlyList<RouterPlan> plans)
+    {
+        var next = new Dictionary<bool, uint> { [false] = LastPlace, [true] = LastPlace };
+        return
+        [
+            .. plans.Select(plan => plan.Settings.Rules.Count == 0 ? plan : plan with
+            {
+                Settings = plan.Settings with
+                {
+                    Rules =
+                    [
+                        .. plan.Settings.Rules.Select(rule =>
+                            rule.Priority is null ? rule with { Priority = next[rule.IsIpv6]-- } : rule),
+                    ],
+                },
+            }),
+        ];
+    }
+
+    private static bool IsIpv6(Route route) => route.To.Address.GetAddressBytes().Length == 16;
+}

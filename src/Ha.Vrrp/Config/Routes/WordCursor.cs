@@ -1,0 +1,199 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+
+namespace Ha.Vrrp.Config.Routes;
+
+/// <summary>Goes through the words of a route or a rule. The first mistake is kept, and ends it.</summary>
+internal sealed class WordCursor(string text)
+{
+    private readonly string[] _words = text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+    private int _at;
+
+    /// <summary>What is wrong; empty while nothing is.</summary>
+    public string Problem { get; private set; } = "";
+
+    /// <summary>AF_INET6 or AF_INET, once a word has said it.</summary>
+    public bool? IsIpv6 { get; private set; }
+
+    /// <summary>The next word.</summary>
+    /// <returns>False at the end, and after a mistake.</returns>
+    public bool TryNext(out string word)
+    {
+        word = Problem.Length == 0 && _at < _words.Length ? _words[_at++] : "";
+        return word.Length > 0;
+    }
+
+    /// <summary>Takes the next word if it is this one.</summary>
+    public bool Skip(string word)
+    {
+        var isThere = _at < _words.Length && _words[_at] == word;
+        _at += isThere ? 1 : 0;
+        return isThere;
+    }
+
+    /// <summary>The first mistake counts.</summary>
+    public void Wrong(string problem) => Problem = Problem.Length == 0 ? problem : Problem;
+
+    /// <summary>The word after <paramref name="of"/>.</summary>
+    public string Text(string of)
+    {
+        if (!TryNext(out var word))
+        {
+            Wrong($"nothing follows '{of}'");
+        }
+
+        return word;
+    }
+
+    /// <summary>An interface's name.</summary>
+    public string Device(string of)
+    {
+        var name = Text(of);
+        if (name.Length > 15 || name.Contains('/', StringComparison.Ordinal))
+        {
+            Wrong($"'{name}' is no name of an interface");
+        }
+
+        return name;
+    }
+
+    /// <summary>A number, also one such as 0x10.</summary>
+    public uint Number(string of, uint most = uint.MaxValue, bool isHexadecimal = false)
+    {
+        var word = Text(of);
+        if (TryNumber(word, isHexadecimal, out var number) && number <= most)
+        {
+            return number;
+        }
+
+        Wrong($"'{word}' after '{of}' is no number from 0 to {most}");
+        return 0;
+    }
+
+    /// <summary>A number, or two with a minus between them.</summary>
+    public NumberRange Range(string of, uint most = uint.MaxValue)
+    {
+        var word = Text(of);
+        var parts = word.Split('-');
+        if (parts.Length <= 2 && TryNumber(parts[0], false, out var first) && TryNumber(parts[^1], false, out var last)
+            && first <= last && last <= most)
+        {
+            return new NumberRange(first, last);
+        }
+
+        Wrong($"'{word}' after '{of}' is no number or range such as 10-20");
+        return new NumberRange(0, 0);
+    }
+
+    /// <summary>A mark, perhaps with the bits that count: 24 or 24/0xff.</summary>
+    public (uint Mark, uint Mask) Mark(string of)
+    {
+        var word = Text(of);
+        var parts = word.Split('/');
+        if (parts.Length <= 2 && TryNumber(parts[0], false, out var mark)
+            && TryNumber(parts.Length == 2 ? parts[1] : "0xffffffff", false, out var mask))
+        {
+            return (mark, mask);
+        }
+
+        Wrong($"'{word}' after '{of}' is no mark such as 0x10 or 0x10/0xff");
+        return (0, 0);
+    }
+
+    /// <summary>An address without a length.</summary>
+    public IPAddress? Address(string of)
+    {
+        var word = Text(of);
+        if (word is "inet" or "inet6")
+        {
+            Family(word);
+            word = Text(word);
+        }
+
+        if (TryAddress(word, out var address))
+        {
+            return Same(address) ? address : null;
+        }
+
+        Wrong($"'{word}' after '{of}' is no address");
+        return null;
+    }
+
+    /// <summary>A network as a word says it, or the whole of a family for "default".</summary>
+    public NetworkPrefix? Prefix(string word)
+    {
+        if (word is "default" or "any" or "all")
+        {
+            return new NetworkPrefix(IPAddress.Any, 0);
+        }
+
+        var parts = word.Split('/');
+        if (parts.Length > 2 || !TryAddress(parts[0], out var address))
+        {
+            Wrong($"'{word}' is neither a network, such as 10.1.0.0/16, nor a word that is known here");
+            return null;
+        }
+
+        var most = address.GetAddressBytes().Length * 8;
+        var length = most;
+        if (parts.Length == 2
+            && (!int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out length) || length > most))
+        {
+            Wrong($"'{word}' has no right length; write 0 to {most} after the /");
+            return null;
+        }
+
+        var network = new IPNetwork(Begin(address, length), length);
+        if (!network.BaseAddress.Equals(address))
+        {
+            Wrong($"'{word}' is an address in a network; write {network}");
+        }
+
+        return Same(address) ? new NetworkPrefix(address, length) : null;
+    }
+
+    /// <summary>"inet" or "inet6" was said.</summary>
+    public void Family(string word) => _ = Same(word == "inet6" ? IPAddress.IPv6Any : IPAddress.Any);
+
+    private static IPAddress Begin(IPAddress address, int length)
+    {
+        var bytes = address.GetAddressBytes();
+        for (var at = 0; at < bytes.Length; at++)
+        {
+            var bits = Math.Clamp(length - (at * 8), 0, 8);
+            bytes[at] &= (byte)(0xff << (8 - bits));
+        }
+
+        return new IPAddress(bytes);
+    }
+
+    // 10.1 is an address to the parser, and a mistake to people.
+    private static bool TryAddress(string word, out IPAddress address)
+    {
+        var isWhole = word.Contains(':', StringComparison.Ordinal) || word.Count(letter => letter == '.') == 3;
+        address = IPAddress.TryParse(word, out var parsed) && isWhole && !word.Contains('%', StringComparison.Ordinal)
+            ? parsed : IPAddress.None;
+        return address != IPAddress.None;
+    }
+
+    private static bool TryNumber(string word, bool isHexadecimal, out uint number)
+    {
+        var isMarked = word.StartsWith("0x", StringComparison.OrdinalIgnoreCase);
+        var style = isMarked || isHexadecimal ? NumberStyles.AllowHexSpecifier : NumberStyles.None;
+        return uint.TryParse(isMarked ? word[2..] : word, style, CultureInfo.InvariantCulture, out number);
+    }
+
+    private bool Same(IPAddress address)
+    {
+        var isIpv6 = address.AddressFamily == AddressFamily.InterNetworkV6;
+        if (IsIpv6 is { } known && known != isIpv6)
+        {
+            Wrong("it has addresses of IPv4 and of IPv6");
+            return false;
+        }
+
+        IsIpv6 = isIpv6;
+        return true;
+    }
+}

@@ -1,0 +1,128 @@
+using Ha.Hocon;
+using Ha.InformationBase.Model;
+
+namespace Ha.Vrrp.Config;
+
+/// <summary>Virtual routers in a cluster file: each mistake once, where it stands.</summary>
+public static class VirtualRouterChecks
+{
+    /// <summary>True for a virtual router.</summary>
+    public static bool IsRouter(Primitive primitive) =>
+        primitive.Agent is { Class: "ha", Type: "virtual-router" };
+
+    /// <summary>Checks all of them.</summary>
+    public static void Check(Configuration configuration, DiagnosticList diagnostics)
+    {
+        var seen = new List<(Primitive Primitive, ClusterRouter Router)>();
+        var known = configuration.Resources.SelectMany(Ids).ToList();
+        foreach (var resource in configuration.Resources)
+        {
+            foreach (var primitive in ResourceTree.PrimitivesOutsideBundles(resource).Where(IsRouter))
+            {
+                if (resource is not Clone clone || !IsPromotable(clone))
+                {
+                    diagnostics.Error(
+                        "HA2150", Place(primitive.Origin), $"'{primitive.Id}': a virtual router runs as a promotable clone",
+                        $"write clones {{ {primitive.Id}-clone {{ of = {primitive.Id}, meta {{ promotable = true }} }} }}");
+                }
+
+                if (Read(primitive, diagnostics) is { } router)
+                {
+                    CheckNames(primitive, router, known, diagnostics);
+                    CheckFencing(configuration, primitive, router, diagnostics);
+                    CheckNumber(primitive, router, seen, diagnostics);
+                    seen.Add((primitive, router));
+                }
+            }
+        }
+    }
+
+    private static ClusterRouter? Read(Primitive primitive, DiagnosticList diagnostics)
+    {
+        if (primitive.Parameters.Any(set => set.Rule is not null) || primitive.TemplateId is not null)
+        {
+            // What holds on which node is seen there.
+            return null;
+        }
+
+        var values = primitive.Parameters.SelectMany(set => set.Values).Where(pair => pair.Value is not null)
+            .GroupBy(pair => pair.Name, StringComparer.Ordinal)
+            .Select(group => KeyValuePair.Create(group.Key, group.First().Value!));
+        var (router, mistakes) = VirtualRouterParameters.Read(primitive.Id, ValueMap<string>.Of(values));
+        foreach (var mistake in mistakes)
+        {
+            diagnostics.Error(
+                "HA2151", PlaceOf(primitive, mistake.Name), $"'{primitive.Id}': {mistake.Text}", mistake.Fix);
+        }
+
+        return router;
+    }
+
+    private static void CheckNames(
+        Primitive primitive, ClusterRouter router, List<string> known, DiagnosticList diagnostics)
+    {
+        var names = router.Tracks.Select(track => ("track_resources", track.ResourceId))
+            .Concat(router.BoundTo.Length > 0 ? [("bound_to", router.BoundTo)] : []);
+        foreach (var (parameter, name) in names.Where(pair => !known.Contains(pair.Item2, StringComparer.Ordinal)))
+        {
+            diagnostics.Error(
+                "HA2022", PlaceOf(primitive, parameter), $"'{primitive.Id}': {parameter} names '{name}', and there is no such "
+                + "resource", Suggestion.For(name, known));
+        }
+    }
+
+    private static void CheckFencing(
+        Configuration configuration, Primitive primitive, ClusterRouter router, DiagnosticList diagnostics)
+    {
+        var hasDevice = configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles).Any(device => device.IsFencingDevice);
+        if (router.Class == "fenced" && (!configuration.IsFencingEnabled || !hasDevice))
+        {
+            diagnostics.Error(
+                "HA2152", PlaceOf(primitive, "class"), $"'{primitive.Id}': class = fenced needs fencing: a grant of a node that "
+                + "is silent ends only when that node is surely off", "name fencing devices for all nodes, or use another class");
+        }
+
+        if (router.Class == "fenced" && configuration.Property("no-quorum-policy") is "ignore" or "freeze")
+        {
+            diagnostics.Error(
+                "HA2152", PlaceOf(primitive, "class"), $"'{primitive.Id}': class = fenced, and no-quorum-policy keeps what "
+                + "runs without quorum", "write no-quorum-policy = stop");
+        }
+    }
+
+    private static void CheckNumber(
+        Primitive primitive, ClusterRouter router, List<(Primitive Primitive, ClusterRouter Router)> seen,
+        DiagnosticList diagnostics)
+    {
+        foreach (var (other, before) in seen.Where(pair => pair.Router.Router.Vrid == router.Router.Vrid
+            && pair.Router.Router.Interface == router.Router.Interface))
+        {
+            diagnostics.Error(
+                "HA2153", PlaceOf(primitive, "vrid"), $"'{primitive.Id}' and '{other.Id}' are both number "
+                + $"{before.Router.Vrid} on {before.Router.Interface}", "give each a number of its own");
+        }
+    }
+
+    private static bool IsPromotable(Clone clone) =>
+        clone.Meta.SelectMany(set => set.Values).Any(pair => pair is { Name: "promotable", Value: "true" });
+
+    private static IEnumerable<string> Ids(Resource resource) => resource switch
+    {
+        Group group => group.Members.Select(member => member.Id).Append(group.Id),
+        Clone clone => Ids(clone.Child).Append(clone.Id),
+        Bundle { Child: { } child } => Ids(child).Append(resource.Id),
+        _ => [resource.Id],
+    };
+
+    private static Position PlaceOf(Primitive primitive, string parameter)
+    {
+        foreach (var pair in primitive.Parameters.SelectMany(set => set.Values).Where(pair => pair.Name == parameter))
+        {
+            return Place(pair.Origin);
+        }
+
+        return Place(primitive.Origin);
+    }
+
+    private static Position Place(Origin at) => new(at.File ?? "", at.Line, at.Column);
+}

@@ -1,0 +1,356 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Net.Sockets;
+using System.Text.Json;
+using Ha.InformationBase.Model;
+using Ha.Vrrp.Cluster;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Network;
+using Ha.Vrrp.Protocol;
+
+namespace Ha.Vrrp.Daemon;
+
+/// <summary>The real-time process of one resource: `ha vrrp member`, a process of its own that this program starts,
+/// watches over a socket, and finds again after its own restart.</summary>
+internal sealed class RouterChild : IRouterProcess
+{
+    private static readonly TimeSpan s_connectInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_beginInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan s_leaseTimeout = TimeSpan.FromSeconds(4);
+
+    private readonly string _folder;
+    private readonly string _resource;
+    private readonly string _node;
+    private readonly TimeProvider _time;
+    private readonly RouterLine _line;
+    private readonly CancellationTokenSource _end = new();
+    private readonly Dictionary<string, VirtualRouterRole> _roles = new(StringComparer.Ordinal);
+    private TaskCompletionSource _news = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _isBeginning;
+    private int _role = -1;
+    private int _cause;
+
+    /// <summary>Begins to look for it.</summary>
+    /// <param name="folder">Where sockets and parameters of all of them are.</param>
+    /// <param name="resource">The resource.</param>
+    /// <param name="node">This host.</param>
+    /// <param name="time">The clock.</param>
+    public RouterChild(string folder, string resource, string node, TimeProvider time)
+    {
+        (_folder, _resource, _node, _time) = (folder, resource, node, time);
+        _line = new RouterLine(Control);
+        _ = Task.Run(() => Watch(_end.Token));
+    }
+
+    /// <inheritdoc/>
+    public VirtualRouterRole? Role => Volatile.Read(ref _role) is var role and >= 0 ? (VirtualRouterRole)role : null;
+
+    /// <inheritdoc/>
+    public RoleCause Cause => (RoleCause)Volatile.Read(ref _cause);
+
+    private string Control => Path.Combine(_folder, $"{_resource}.sock");
+
+    private string ParameterFile => Path.Combine(_folder, $"{_resource}.json");
+
+    /// <inheritdoc/>
+    public string Check(ValueMap<string> parameters) => PlanOf(parameters).Mistake;
+
+    /// <inheritdoc/>
+    public async Task<string> Begin(ValueMap<string> parameters, TimeSpan limit, CancellationToken cancel)
+    {
+        Directory.CreateDirectory(_folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        await File.WriteAllTextAsync(ParameterFile, TextOf(parameters), cancel).ConfigureAwait(false);
+        File.SetUnixFileMode(ParameterFile, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        var start = new ProcessStartInfo("/usr/bin/setsid") { UseShellExecute = false, WorkingDirectory = "/" };
+        foreach (var word in (string[])
+            [Path.Combine(AppContext.BaseDirectory, "ha"), "vrrp", "member", ParameterFile, "--control", Control])
+        {
+            start.ArgumentList.Add(word);
+        }
+
+        _isBeginning = true;
+        try
+        {
+            using var process = Process.Start(start);
+            for (var began = _time.GetTimestamp(); Role is null;)
+            {
+                if (process is null || process.HasExited)
+                {
+                    return $"its process ended with {process?.ExitCode.ToString(CultureInfo.InvariantCulture) ?? "nothing"} as it "
+                        + "started; the journal says why";
+                }
+
+                if (_time.GetElapsedTime(began) > limit)
+                {
+                    process.Kill();
+                    return "its process does not answer";
+                }
+
+                await Task.Delay(s_beginInterval, _time, cancel).ConfigureAwait(false);
+            }
+
+            return "";
+        }
+        catch (System.ComponentModel.Win32Exception e)
+        {
+            return $"its process cannot be started: {e.Message}";
+        }
+        finally
+        {
+            _isBeginning = false;
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task<string> End(TimeSpan limit)
+    {
+        using var patience = new CancellationTokenSource(limit / 2, _time);
+        try
+        {
+            await _line.Ask(new VrrpRequest { Do = "end" }, patience.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            // It hangs.
+        }
+
+        var began = _time.GetTimestamp();
+        while (IsAlive())
+        {
+            if (_time.GetElapsedTime(began) > limit / 2 && ProcessId() is { } id)
+            {
+                using var process = Process.GetProcessById(id);
+                process.Kill();
+            }
+
+            if (_time.GetElapsedTime(began) > limit)
+            {
+                return "its process cannot be ended";
+            }
+
+            await Task.Delay(s_beginInterval, _time).ConfigureAwait(false);
+        }
+
+        // A killed one's addresses end with their leases.
+        var (_, cluster) = ReadFile();
+        for (began = _time.GetTimestamp(); cluster is not null && MemberPlanner.IsHeld(cluster);)
+        {
+            if (_time.GetElapsedTime(began) > s_leaseTimeout)
+            {
+                return "its process is gone, and one of its addresses is still set";
+            }
+
+            await Task.Delay(s_beginInterval, _time).ConfigureAwait(false);
+        }
+
+        return "";
+    }
+
+    /// <inheritdoc/>
+    public bool RunsWith(ValueMap<string> parameters) => ReadFile().Text == TextOf(parameters);
+
+    /// <inheritdoc/>
+    public bool IsAlive() => ProcessId() is not null;
+
+    /// <inheritdoc/>
+    public bool HoldsAddresses(ValueMap<string> parameters) =>
+        VirtualRouterParameters.Read(_resource, parameters).Router is { } cluster && MemberPlanner.IsHeld(cluster);
+
+    /// <inheritdoc/>
+    public async Task<RouterLook?> Look(CancellationToken cancel)
+    {
+        var (text, _) = await _line.Ask(new VrrpRequest { Do = "show" }, cancel).ConfigureAwait(false);
+        var reply = text is null ? null : JsonSerializer.Deserialize(text, VrrpJson.Default.VrrpReply);
+        if (reply is not { Routers: [var first, ..] and var all })
+        {
+            return null;
+        }
+
+        return new RouterLook(
+            Together(all.Select(router => RoleOf(router.Role))), all.Any(router => router.Holds), first.Epoch,
+            TimeSpan.FromMilliseconds(first.GrantMs), first.Counters.GetValueOrDefault("became-active"),
+            first.ActivePeer, first.Source);
+    }
+
+    /// <inheritdoc/>
+    public async Task<string> Ask(RouterOrder order, CancellationToken cancel)
+    {
+        var (text, error) = await _line.Ask(
+            new VrrpRequest
+            {
+                Do = order.Kind switch
+                {
+                    RouterOrderKind.Yield => "yield",
+                    RouterOrderKind.Take => "take",
+                    RouterOrderKind.Grant => "grant",
+                    RouterOrderKind.CallBack => "call-back",
+                    RouterOrderKind.Bound => "bound",
+                    RouterOrderKind.Quorum => "quorum",
+                    RouterOrderKind.Rank => "rank",
+                    _ => "track",
+                },
+                Epoch = order.Epoch,
+                LengthMs = (long)order.Length.TotalMilliseconds,
+                On = order.IsOn,
+                Number = order.Number,
+                Weight = order.Weight,
+            },
+            cancel).ConfigureAwait(false);
+        return text is null ? error : JsonSerializer.Deserialize(text, VrrpJson.Default.VrrpAnswer)?.Error ?? "no answer";
+    }
+
+    /// <inheritdoc/>
+    public Task NextNews(CancellationToken cancel) => Volatile.Read(ref _news).Task.WaitAsync(cancel);
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _end.Cancel();
+        _line.Dispose();
+    }
+
+    /// <summary>The plan of a parameter file's text.</summary>
+    internal static (VrrpPlan? Plan, string Mistake) PlanOf(string resource, string node, ValueMap<string> parameters)
+    {
+        var (cluster, mistakes) = VirtualRouterParameters.Read(resource, parameters);
+        if (cluster is null)
+        {
+            return (null, mistakes[0].Text);
+        }
+
+        var (plan, wrong) = MemberPlanner.Of(cluster, node, InterfaceAddresses.Of);
+        return (plan, string.Join("; ", wrong));
+    }
+
+    private (VrrpPlan? Plan, string Mistake) PlanOf(ValueMap<string> parameters) =>
+        PlanOf(_resource, _node, parameters);
+
+    private string TextOf(ValueMap<string> parameters) => JsonSerializer.Serialize(
+        new VrrpMemberFile(
+            _resource, _node, new SortedDictionary<string, string>(
+                parameters.ToDictionary(pair => pair.Key, pair => pair.Value, StringComparer.Ordinal),
+                StringComparer.Ordinal)),
+        VrrpJson.Default.VrrpMemberFile);
+
+    private (string Text, ClusterRouter? Cluster) ReadFile()
+    {
+        try
+        {
+            var text = File.ReadAllText(ParameterFile);
+            var file = JsonSerializer.Deserialize(text, VrrpJson.Default.VrrpMemberFile);
+            return (text, file is null
+                ? null : VirtualRouterParameters.Read(_resource, ValueMap<string>.Of(file.Parameters)).Router);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
+        {
+            return ("", null);
+        }
+    }
+
+    // Its number may be another process's by now.
+    private int? ProcessId()
+    {
+        try
+        {
+            return int.TryParse(
+                File.ReadAllText($"{Control}.pid"), NumberStyles.None, CultureInfo.InvariantCulture, out var id)
+                && File.ReadAllText($"/proc/{id}/cmdline").Contains(Control, StringComparison.Ordinal) ? id : null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    private async Task Watch(CancellationToken end)
+    {
+        while (!end.IsCancellationRequested)
+        {
+            try
+            {
+                await Listen(end).ConfigureAwait(false);
+            }
+            catch (Exception e) when (
+                e is IOException or SocketException or OperationCanceledException or JsonException)
+            {
+                // Nobody is there, or it ended.
+            }
+
+            if (Interlocked.Exchange(ref _role, -1) >= 0)
+            {
+                Raise();
+            }
+
+            try
+            {
+                await Task.Delay(_isBeginning ? s_beginInterval : s_connectInterval, _time, end).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException)
+            {
+                // The end.
+            }
+        }
+    }
+
+    private async Task Listen(CancellationToken end)
+    {
+        if (!File.Exists(Control))
+        {
+            return;
+        }
+
+        using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        await socket.ConnectAsync(new UnixDomainSocketEndPoint(Control), end).ConfigureAwait(false);
+        await using var stream = new NetworkStream(socket);
+        using var reader = new StreamReader(stream);
+        await stream.WriteAsync("{\"do\":\"watch\"}\n"u8.ToArray(), end).ConfigureAwait(false);
+        if (await reader.ReadLineAsync(end).ConfigureAwait(false) is not { } first
+            || JsonSerializer.Deserialize(first, VrrpJson.Default.VrrpReply) is not { } reply)
+        {
+            return;
+        }
+
+        _roles.Clear();
+        foreach (var router in reply.Routers)
+        {
+            _roles[router.Id] = RoleOf(router.Role);
+        }
+
+        Tell();
+        while (await reader.ReadLineAsync(end).ConfigureAwait(false) is { } line)
+        {
+            if (JsonSerializer.Deserialize(line, VrrpJson.Default.VrrpEventReply) is { Event: "role" } what)
+            {
+                _roles[what.Router] = RoleOf(what.To);
+                Volatile.Write(ref _cause, (int)what.Code);
+                Tell();
+            }
+        }
+    }
+
+    private void Tell()
+    {
+        Volatile.Write(ref _role, (int)Together(_roles.Values));
+        Raise();
+    }
+
+    private void Raise() => Interlocked.Exchange(
+        ref _news, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
+
+    // Both families of a router are one: all active, or unfit when one is.
+    private static VirtualRouterRole Together(IEnumerable<VirtualRouterRole> roles)
+    {
+        var all = roles.ToList();
+        return all.Contains(VirtualRouterRole.Fault) ? VirtualRouterRole.Fault
+            : all.TrueForAll(role => role == VirtualRouterRole.Active) ? VirtualRouterRole.Active
+            : all.Contains(VirtualRouterRole.Initialize) ? VirtualRouterRole.Initialize : VirtualRouterRole.Backup;
+    }
+
+    private static VirtualRouterRole RoleOf(string word) => word switch
+    {
+        "active" => VirtualRouterRole.Active,
+        "backup" => VirtualRouterRole.Backup,
+        "fault" => VirtualRouterRole.Fault,
+        _ => VirtualRouterRole.Initialize,
+    };
+}

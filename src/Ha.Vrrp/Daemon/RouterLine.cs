@@ -1,0 +1,77 @@
+using System.Net.Sockets;
+using System.Text.Json;
+
+namespace Ha.Vrrp.Daemon;
+
+/// <summary>Questions to a real-time process, one after the other, over a connection that stays.</summary>
+internal sealed class RouterLine(string control) : IDisposable
+{
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(2);
+
+    private readonly SemaphoreSlim _gate = new(1, 1);
+    private Socket? _socket;
+    private NetworkStream? _stream;
+    private StreamReader? _reader;
+
+    /// <summary>Asks, and waits for the answer.</summary>
+    /// <returns>A line of JSON; or null, and why there is none.</returns>
+    public async Task<(string? Text, string Error)> Ask(VrrpRequest request, CancellationToken cancel)
+    {
+        await _gate.WaitAsync(cancel).ConfigureAwait(false);
+        try
+        {
+            // The first try may find the connection of a process that is gone.
+            for (var attempt = 0; attempt < 2; attempt++)
+            {
+                try
+                {
+                    return (await AskOnce(request, cancel).ConfigureAwait(false), "its process ended the connection");
+                }
+                catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException)
+                {
+                    Close();
+                }
+            }
+
+            return (null, "its process does not answer");
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            Close();
+            return (null, $"its process has not answered for {s_timeout.TotalSeconds:0} s");
+        }
+        finally
+        {
+            _gate.Release();
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => Close();
+
+    private async Task<string?> AskOnce(VrrpRequest request, CancellationToken cancel)
+    {
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        patience.CancelAfter(s_timeout);
+        if (_socket is null)
+        {
+            _socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+            await _socket.ConnectAsync(new UnixDomainSocketEndPoint(control), patience.Token).ConfigureAwait(false);
+            _stream = new NetworkStream(_socket);
+            _reader = new StreamReader(_stream);
+        }
+
+        byte[] line = [.. JsonSerializer.SerializeToUtf8Bytes(request, VrrpJson.Default.VrrpRequest), (byte)'\n'];
+        await _stream!.WriteAsync(line, patience.Token).ConfigureAwait(false);
+        return await _reader!.ReadLineAsync(patience.Token).ConfigureAwait(false)
+            ?? throw new IOException("the connection ended");
+    }
+
+    private void Close()
+    {
+        _reader?.Dispose();
+        _stream?.Dispose();
+        _socket?.Dispose();
+        (_reader, _stream, _socket) = (null, null, null);
+    }
+}

@@ -1,0 +1,182 @@
+using System.Globalization;
+using Ha.Hocon;
+
+namespace Ha.Vrrp.Keepalived;
+
+/// <summary>What became of a keepalived.conf.</summary>
+/// <param name="Text">A file for `ha vrrp run`; empty when there is no virtual router in it.</param>
+/// <param name="Notes">What could not be carried over, or has another form now: "LINE: words".</param>
+/// <param name="Problems">What must be mended before it runs.</param>
+public sealed record KeepalivedResult(string Text, IReadOnlyList<string> Notes, IReadOnlyList<string> Problems);
+
+/// <summary>Makes a file of virtual routers of keepalived's configuration: instances, sync groups, scripts, tracked
+/// files and processes. Its health checkers and balancing are another trade, and are named as left out.</summary>
+public static class KeepalivedImport
+{
+    // What changes nothing here: we do it anyway, or it tunes what we do not have.
+    private static readonly HashSet<string> s_harmless = new(StringComparer.Ordinal)
+    {
+        "router_id", "dynamic_interfaces", "vrrp_rt_priority", "vrrp_priority",
+        "vrrp_no_swap", "vrrp_rlimit_rttime", "vrrp_garp_interval", "vrrp_gna_interval", "vrrp_version", "debug", "state",
+        "smtp_alert", "smtp_connect_timeout", "max_auto_priority", "vrrp_skip_check_adv_addr",
+        "vmac_xmit_base", "accept", "native_ipv6", "checker_priority", "default_interface", "process_names",
+    };
+
+    /// <summary>Makes it.</summary>
+    /// <param name="text">keepalived.conf.</param>
+    /// <param name="node">The name of the host that it is of.</param>
+    public static KeepalivedResult Of(string text, string node) => Of(text, node, KeepalivedSource.Of(node));
+
+    /// <summary>The same with what the file rests on.</summary>
+    public static KeepalivedResult Of(string text, string node, KeepalivedSource source)
+    {
+        var notes = new List<string>();
+        var statements = KeepalivedText.Read(text, source, notes, out var problem);
+        if (problem.Length > 0)
+        {
+            return new KeepalivedResult("", Sorted(notes), [problem]);
+        }
+
+        var file = new KeepalivedFile(node, notes);
+        // Whatever stands where: instances rest on all the rest.
+        foreach (var statement in statements.OrderBy(RankOf))
+        {
+            Take(file, statement);
+        }
+
+        return new KeepalivedResult(
+            file.Routers.Count == 0 ? "" : HoconWriter.Document(file.ToHocon()), Sorted(notes),
+            file.Routers.Count == 0 ? ["1: there is no vrrp_instance in it"] : Sorted(file.Problems));
+    }
+
+    private static List<string> Sorted(IEnumerable<string> lines) =>
+        [.. lines.OrderBy(line => int.Parse(line.Split(':')[0], CultureInfo.InvariantCulture))];
+
+    private static int RankOf(KeepalivedStatement statement) => statement.Name switch
+    {
+        "global_defs" => 0,
+        "vrrp_sync_group" => 2,
+        "vrrp_instance" => 3,
+        _ => 1,
+    };
+
+    private static void Take(KeepalivedFile file, KeepalivedStatement statement)
+    {
+        switch (statement.Name)
+        {
+            case "global_defs":
+                TakeGlobals(file, statement.Block ?? []);
+                break;
+            case "vrrp_script":
+                AddCheck(file, statement, KeepalivedChecks.OfScript(file, statement));
+                break;
+            case "vrrp_track_process" or "track_process":
+                AddCheck(file, statement, KeepalivedChecks.OfProcess(file, statement));
+                break;
+            case "vrrp_track_file" or "track_file":
+                AddCheck(file, statement, KeepalivedChecks.OfFile(file, statement));
+                break;
+            case "vrrp_sync_group":
+                TakeGroup(file, statement);
+                break;
+            case "vrrp_instance":
+                file.Routers.Add((statement.Value, KeepalivedInstance.Of(file, statement)));
+                break;
+            default:
+                file.Note(statement, statement.Name is "virtual_server" or "virtual_server_group" or "bfd_instance"
+                    ? "is no virtual router, and has no counterpart here; it was left out"
+                    : "was left out");
+                break;
+        }
+    }
+
+    // One that says how often it looks, and not at what, is none to keepalived either.
+    private static void AddCheck(KeepalivedFile file, KeepalivedStatement statement, KeepalivedCheck check)
+    {
+        if (check.Entries.Exists(entry => entry.Item1 is "command" or "process" or "file"))
+        {
+            file.Checks.Add(check);
+        }
+        else
+        {
+            file.Note(statement, $"{check.Name} was left out: it does not say what it looks at");
+        }
+    }
+
+    private static void TakeGlobals(KeepalivedFile file, IReadOnlyList<KeepalivedStatement> block)
+    {
+        foreach (var statement in block)
+        {
+            switch (statement.Name)
+            {
+                case "vrrp_version":
+                    file.Version = statement.Value == "3" ? 3 : 2;
+                    break;
+                case "notification_email":
+                    file.MailTo.AddRange((statement.Block ?? []).Select(line => line.Name));
+                    break;
+                case "notification_email_from":
+                    file.MailFrom = statement.Value;
+                    break;
+                case "smtp_server":
+                    file.MailServer = statement.Words.Count > 2 ? $"{statement.Value}:{statement.Words[2]}" : statement.Value;
+                    break;
+                case "vrrp_garp_master_delay":
+                    file.AnnounceDelay = statement.Value;
+                    break;
+                case "vrrp_garp_master_repeat":
+                    file.AnnounceCount = statement.Value;
+                    break;
+                case "vrrp_garp_master_refresh":
+                    file.AnnounceRefresh = statement.Value;
+                    break;
+                case "script_user":
+                    file.ScriptUser = KeepalivedFile.Account(statement);
+                    break;
+                case "enable_script_security":
+                    file.Note(statement, "holds always here: as root runs only what root alone can change");
+                    break;
+                case "notify_fifo" or "vrrp_notify_fifo":
+                    file.Fifo = statement.Value;
+                    file.Note(statement, "gets lines of another form here: router \"NAME\" FROM TO PRIORITY \"CAUSE\"");
+                    break;
+                default:
+                    file.NoteUnless(s_harmless, statement);
+                    break;
+            }
+        }
+    }
+
+    private static void TakeGroup(KeepalivedFile file, KeepalivedStatement group)
+    {
+        var routers = new List<string>();
+        var (tracks, notices, hasWeights) = (new List<KeepalivedStatement>(), new List<KeepalivedStatement>(), false);
+        foreach (var statement in group.Block ?? [])
+        {
+            switch (statement.Name)
+            {
+                case "group":
+                    routers.AddRange(statement.Words.Skip(1));
+                    routers.AddRange((statement.Block ?? []).SelectMany(line => line.Words));
+                    break;
+                case "notify" or "notify_master" or "notify_backup" or "notify_fault" or "notify_stop":
+                    notices.Add(statement);
+                    break;
+                case "track_script" or "track_interface" or "track_file" or "track_process":
+                    tracks.Add(statement);
+                    break;
+                case "sync_group_tracking_weight" or "global_tracking":
+                    hasWeights = true;
+                    break;
+                default:
+                    file.NoteUnless(s_harmless, statement);
+                    break;
+            }
+        }
+
+        file.Groups.Add(new KeepalivedGroup(group.Value, routers, hasWeights, tracks, notices));
+    }
+
+    /// <summary>Words that are left out without a word.</summary>
+    internal static bool IsHarmless(string name) => s_harmless.Contains(name);
+}

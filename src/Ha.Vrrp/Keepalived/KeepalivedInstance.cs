@@ -1,0 +1,467 @@
+using System.Globalization;
+using System.Text;
+using Ha.Hocon;
+
+namespace Ha.Vrrp.Keepalived;
+
+/// <summary>A vrrp_instance, as a router.</summary>
+internal sealed class KeepalivedInstance
+{
+    private const int MaxPassword = 8;
+
+    private readonly KeepalivedFile _file;
+    private readonly List<(string Name, HoconValue Value)> _router = [];
+    private readonly List<(string, HoconValue)> _member = [];
+    private readonly List<(string, HoconValue)> _track = [];
+    private readonly List<(string, HoconValue)> _announce = [];
+    private readonly List<string> _checks = [];
+    private readonly List<string> _interfaces = [];
+    private readonly HashSet<string> _known = new(StringComparer.Ordinal);
+    private readonly KeepalivedNotices _notices;
+    private readonly KeepalivedGroup? _group;
+    private int _version;
+
+    // Its priority is 255, written or by keepalived's rule for MASTER without one.
+    private bool _isHighest;
+
+    private KeepalivedInstance(KeepalivedFile file, string name)
+    {
+        (_file, _version) = (file, file.Version);
+        _notices = new KeepalivedNotices(file);
+        _group = file.Groups.Find(group => group.Routers.Contains(name));
+    }
+
+    /// <summary>Carries it over.</summary>
+    public static HoconObject Of(KeepalivedFile file, KeepalivedStatement instance)
+    {
+        var result = new KeepalivedInstance(file, instance.Value);
+        var block = instance.Block ?? [];
+        var hasIpv6 = block.Where(line => line.Name == "virtual_ipaddress")
+            .SelectMany(line => line.Block ?? []).Any(line => line.Name.Contains(':', StringComparison.Ordinal));
+        var version = block.FirstOrDefault(line => line.Name == "version");
+        result._version = hasIpv6 ? 3 : version?.Value switch
+        {
+            "3" => 3,
+            "2" => 2,
+            _ => file.Version,
+        };
+        if (hasIpv6 && version?.Value == "2")
+        {
+            file.Note(version, "is 3 now: version 2 is IPv4's; give the other routers version 3, too");
+        }
+
+        // As keepalived does it: who is active from the start may preempt.
+        var isActive = block.Any(line => line is { Name: "state", Value: "MASTER" });
+        var priority = block.LastOrDefault(line => line.Name == "priority");
+        result._isHighest = priority is null ? isActive : priority.Value == "255";
+        if (priority is null && isActive)
+        {
+            result._member.Add(("priority", HoconWriter.Text("254")));
+            file.Note(instance, "has no priority and the state MASTER: that is the highest to keepalived, and 254 now");
+        }
+
+        // With AH, which only version 2 has, it begins as a backup whatever its state says.
+        var isAtOnce = isActive && !(result._version == 2 && block.Where(line => line.Name == "authentication")
+            .SelectMany(line => line.Block ?? []).Any(line => line is { Name: "auth_type", Value: "AH" }));
+        foreach (var statement in block)
+        {
+            if ((isActive && statement.Name == "preempt_delay")
+                || ((isAtOnce || result._isHighest) && statement.Name == "nopreempt"))
+            {
+                file.Note(statement, isActive
+                    ? "was left out: it does not count with state MASTER" : "was left out: it does not count with priority 255");
+                continue;
+            }
+
+            result.Take(statement);
+        }
+
+        foreach (var track in result._group?.Tracks ?? [])
+        {
+            result.TakeTrack(track, hasWeights: true);
+        }
+
+        return result.Whole(instance);
+    }
+
+    private void Take(KeepalivedStatement statement)
+    {
+        switch (statement.Name)
+        {
+            case "interface":
+                Add("interface", HoconWriter.Text(statement.Value));
+                break;
+            case "virtual_router_id":
+                Add("vrid", _file.Number(statement, statement.Value, 1, 255));
+                break;
+            case "priority":
+                if (_file.Number(statement, statement.Value, 1, 255) is { } priority)
+                {
+                    // To keepalived 255 is a high number; in the protocol it is for the host whose own address it is.
+                    var isHighest = priority is HoconScalar { Text: "255" };
+                    _member.Insert(0, ("priority", isHighest ? HoconWriter.Text("254") : priority));
+                    if (isHighest)
+                    {
+                        _file.Note(statement, "is 254 now: 255 is for a host whose own address it is, and never gives it away");
+                    }
+                }
+
+                break;
+            case "advert_int":
+                TakeInterval(statement);
+                break;
+            case "down_timer_adverts" when statement.Value == "1":
+                Add("down-after", HoconWriter.Text("2"));
+                _file.Note(statement, "is 2 now: with 1 a single lost advert would make two routers active");
+                break;
+            case "down_timer_adverts":
+                Add("down-after", _file.Number(statement, statement.Value, 2, 255));
+                break;
+            case "nopreempt":
+                Add("preempt", HoconWriter.Text("false"));
+                break;
+            case "preempt" or "version":
+                break;
+            case "preempt_delay":
+                TakeDelay(statement);
+                break;
+            case "use_vmac":
+                Add("virtual-mac", HoconWriter.Text("true"));
+                if (statement.Words.Count > 1)
+                {
+                    _file.Note(statement, $"stands without {string.Join(' ', statement.Words.Skip(1))}: the device has a name of ours");
+                }
+
+                break;
+            case "virtual_ipaddress":
+                Add("addresses", Addresses(statement));
+                break;
+            case "virtual_ipaddress_excluded":
+                Add("more-addresses", Addresses(statement));
+                break;
+            case "virtual_routes":
+                Add("routes", KeepalivedRoutes.Of(_file, statement));
+                break;
+            case "virtual_rules":
+                Add("rules", KeepalivedRoutes.Of(_file, statement));
+                break;
+            case "authentication":
+                TakePassword(statement);
+                break;
+            default:
+                TakeMore(statement);
+                break;
+        }
+    }
+
+    private void TakeMore(KeepalivedStatement statement)
+    {
+        switch (statement.Name)
+        {
+            case "unicast_src_ip" or "mcast_src_ip" or "vrrp_unicast_bind":
+                _member.Add(("address", HoconWriter.Text(statement.Value)));
+                NoteOldName(statement, "unicast_src_ip");
+                break;
+            case "unicast_peer" or "vrrp_unicast_peer":
+                TakePeers(statement);
+                NoteOldName(statement, "unicast_peer");
+                break;
+            case "track_script" or "track_process" or "track_file" or "track_interface":
+                TakeTrack(statement, _group?.HasWeights ?? true);
+                break;
+            case "garp_master_delay":
+                AddAnnounce("repeat-after", _file.Seconds(statement, statement.Value));
+                break;
+            case "garp_master_repeat":
+                AddAnnounce("on-active", _file.Number(statement, statement.Value, 1, 10));
+                break;
+            case "garp_master_refresh":
+                AddAnnounce("refresh", _file.Seconds(statement, statement.Value));
+                break;
+            case "notify" or "notify_master" or "notify_backup" or "notify_fault" or "notify_stop":
+                _notices.Take(statement, "INSTANCE");
+                break;
+            case "no_accept":
+                Add("accept", HoconWriter.Text("false"));
+                break;
+            default:
+                if (!KeepalivedImport.IsHarmless(statement.Name))
+                {
+                    _file.Note(statement, "was left out");
+                }
+
+                break;
+        }
+    }
+
+    // What cannot be said in the version's packets becomes what keepalived makes of it.
+    private void TakeInterval(KeepalivedStatement statement)
+    {
+        if (!KeepalivedFile.TrySeconds(statement.Value, out var seconds))
+        {
+            Add("advertise-interval", _file.Seconds(statement, statement.Value));
+            return;
+        }
+
+        var sent = seconds is < 0.01m or > 255 ? 1
+            : _version == 3 ? Math.Min(Math.Round(seconds, 2, MidpointRounding.AwayFromZero), 40.95m)
+            : Math.Max(1, Math.Round(seconds, MidpointRounding.AwayFromZero));
+        if (sent != seconds)
+        {
+            _file.Note(statement, string.Create(
+                CultureInfo.InvariantCulture, $"is {sent:0.##} now, as keepalived makes it: version {_version} cannot say {seconds}"));
+        }
+
+        Add("advertise-interval", _file.Seconds(statement, sent.ToString(CultureInfo.InvariantCulture)));
+    }
+
+    private void TakeDelay(KeepalivedStatement statement)
+    {
+        const int Most = 1000;
+        if (KeepalivedFile.TrySeconds(statement.Value, out var seconds) && seconds > Most)
+        {
+            _file.Note(statement, $"was left out, as keepalived does it: it is longer than {Most} seconds");
+            return;
+        }
+
+        Add("preempt-delay", _file.Seconds(statement, statement.Value));
+    }
+
+    private void NoteOldName(KeepalivedStatement statement, string name)
+    {
+        if (statement.Name.StartsWith("vrrp_unicast", StringComparison.Ordinal))
+        {
+            _file.Note(statement, $"is the spelling of an old patched version; today it is {name}");
+        }
+    }
+
+    // "ADDRESS[/LENGTH] [brd B] [dev D] [scope S] [label L]": an address and its device are carried.
+    private HoconValue Addresses(KeepalivedStatement block)
+    {
+        var texts = new List<string>();
+        foreach (var line in block.Block ?? [])
+        {
+            if (!_known.Add(line.Name.Split('/')[0]))
+            {
+                _file.Note(line, "was left out: this router has it already");
+                continue;
+            }
+
+            var text = new StringBuilder(line.Name);
+            for (var at = 1; at < line.Words.Count; at++)
+            {
+                switch (line.Words[at])
+                {
+                    case "dev" when at + 1 < line.Words.Count:
+                        text.Append(" dev ").Append(line.Words[++at]);
+                        break;
+                    case "brd" or "broadcast" or "scope" or "label" or "preferred_lft" or "peer" when at + 1 < line.Words.Count:
+                        _file.Note(line, $"stands without {line.Words[at]} {line.Words[++at]}");
+                        break;
+                    case var other:
+                        _file.Note(line, $"stands without {other}");
+                        break;
+                }
+            }
+
+            texts.Add(text.ToString());
+        }
+
+        return KeepalivedFile.Texts(texts);
+    }
+
+    private void TakePassword(KeepalivedStatement block)
+    {
+        var kind = (block.Block ?? []).FirstOrDefault(line => line.Name == "auth_type");
+        var pass = (block.Block ?? []).FirstOrDefault(line => line.Name == "auth_pass");
+        if (kind?.Value is not ("PASS" or "1") || pass is null)
+        {
+            _file.Note(block, "was left out: only PASS has a counterpart, and it is no protection");
+            return;
+        }
+
+        if (_version == 3)
+        {
+            _file.Note(block, "was left out: version 3 has no password, and keepalived ignores it, too");
+            return;
+        }
+
+        // keepalived takes the first eight letters.
+        if (pass.Value.Length > MaxPassword)
+        {
+            _file.Note(pass, $"is longer than {MaxPassword} letters; the first {MaxPassword} count, as with keepalived");
+        }
+
+        Add("password", HoconWriter.Text(pass.Value[..Math.Min(MaxPassword, pass.Value.Length)]));
+    }
+
+    private void TakePeers(KeepalivedStatement statement)
+    {
+        IEnumerable<string> peers = statement.Block is { } block
+            ? block.Select(line => line.Name) : statement.Words.Skip(1);
+        var before = _router.FindIndex(item => item.Name == "peers");
+        if (before >= 0)
+        {
+            var known = ((HoconArray)_router[before].Value).Items.OfType<HoconScalar>().Select(item => item.Text);
+            _router[before] = ("peers", KeepalivedFile.Texts(known.Concat(peers)));
+            return;
+        }
+
+        Add("transport", HoconWriter.Text("unicast"));
+        Add("peers", KeepalivedFile.Texts(peers));
+        TakeTimesToLive(statement.Block ?? []);
+    }
+
+    // "ADDRESS [min_ttl N] [max_ttl N]": here one least time to live is for all peers.
+    private void TakeTimesToLive(IReadOnlyList<KeepalivedStatement> peers)
+    {
+        var least = peers.Select(peer =>
+            peer.Words.SkipWhile(word => word != "min_ttl").Skip(1).FirstOrDefault() is { } text
+            && byte.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : (byte)0).ToList();
+        if (least.Exists(number => number > 0))
+        {
+            Add("min-ttl", HoconWriter.Text(least.Min().ToString(CultureInfo.InvariantCulture)));
+        }
+
+        foreach (var (peer, number) in peers.Zip(least))
+        {
+            if (number > least.Min())
+            {
+                _file.Note(peer, $"has min_ttl {least.Min()} now: it is one for all peers");
+            }
+
+            if (peer.Words.Contains("max_ttl") && !peer.Words.Contains("255"))
+            {
+                _file.Note(peer, "stands without max_ttl");
+            }
+        }
+    }
+
+    // "NAME [weight N [reverse]]": a check, or an interface that must be up.
+    private void TakeTrack(KeepalivedStatement statement, bool hasWeights)
+    {
+        var isInterface = statement.Name == "track_interface";
+        foreach (var line in statement.Block ?? [])
+        {
+            var known = isInterface
+                ? new KeepalivedCheck($"interface-{line.Name}", [("interface", HoconWriter.Text(line.Name))], 0, false)
+                : _file.Checks.Find(check => check.Name == line.Name);
+            if (known is null)
+            {
+                _file.Note(line, "was left out: there is no such check");
+                continue;
+            }
+
+            var own = line.Words.Count > 2 && line.Words[1] == "weight"
+                ? known.With(_file, line, [.. line.Words.Skip(2)]) ?? known : known;
+            if (isInterface && _isHighest)
+            {
+                _file.Note(line, "was left out: its router has the highest priority, and keepalived tracks none for it");
+                continue;
+            }
+
+            if (own.Weight != 0 && (_isHighest || !hasWeights))
+            {
+                _file.Note(line, isInterface ? "has no weight: its router is in a group"
+                    : _isHighest ? "was left out: it has a weight, and its router has the highest priority"
+                    : "was left out: it has a weight, and its router is in a group, whose routers must agree");
+                if (!isInterface)
+                {
+                    continue;
+                }
+
+                own = own with { Weight = 0 };
+            }
+
+            if (isInterface && own is { Weight: 0, IsReversed: false })
+            {
+                _interfaces.Add(line.Name);
+                continue;
+            }
+
+            Track(own == known && !isInterface ? known : own.Named(known.Name));
+        }
+    }
+
+    private void Track(KeepalivedCheck check)
+    {
+        if (!_file.Checks.Exists(other => other.Name == check.Name))
+        {
+            _file.Checks.Add(check);
+        }
+
+        _checks.Add(check.Name);
+    }
+
+    private HoconObject Whole(KeepalivedStatement instance)
+    {
+        foreach (var need in (string[])["vrid", "interface", "addresses"])
+        {
+            if (!_router.Exists(item => item.Name == need))
+            {
+                _file.Problems.Add($"{instance.Line}: vrrp_instance {instance.Value} has no {need}");
+            }
+        }
+
+        _router.Insert(0, ("version", HoconWriter.Text(_version == 3 ? "3" : "2")));
+        if (_checks.Count > 0)
+        {
+            _track.Insert(0, ("checks", KeepalivedFile.Texts(_checks)));
+        }
+
+        if (_interfaces.Count > 0)
+        {
+            _track.Add(("interfaces", KeepalivedFile.Texts(_interfaces)));
+        }
+
+        if (_track.Count > 0)
+        {
+            _router.Add(("track", HoconWriter.Object(_track)));
+        }
+
+        Default("repeat-after", _file.AnnounceDelay, text => _file.Seconds(instance, text));
+        Default("on-active", _file.AnnounceCount, text => _file.Number(instance, text, 1, 10));
+        Default("refresh", _file.AnnounceRefresh, text => _file.Seconds(instance, text));
+        if (_announce.Count > 0)
+        {
+            _router.Add(("garp", HoconWriter.Object(_announce)));
+        }
+
+        // A group's routers change together: the first of them tells for all.
+        if (_group?.Routers[0] == instance.Value)
+        {
+            foreach (var notice in _group.Notices)
+            {
+                _notices.Take(notice, "GROUP");
+            }
+        }
+
+        _router.AddRange(_notices.Entries());
+        _router.Add(("members", HoconWriter.Object([(_file.Node, HoconWriter.Object(_member))])));
+        return HoconWriter.Object(_router);
+    }
+
+    private void Default(string name, string text, Func<string, HoconValue?> read)
+    {
+        if (text.Length > 0 && !_announce.Exists(item => item.Item1 == name))
+        {
+            AddAnnounce(name, read(text));
+        }
+    }
+
+    private void Add(string name, HoconValue? value)
+    {
+        if (value is not null)
+        {
+            _router.Add((name, value));
+        }
+    }
+
+    private void AddAnnounce(string name, HoconValue? value)
+    {
+        if (value is not null)
+        {
+            _announce.Add((name, value));
+        }
+    }
+}

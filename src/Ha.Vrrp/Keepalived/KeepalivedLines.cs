@@ -1,0 +1,214 @@
+using System.Text;
+
+namespace Ha.Vrrp.Keepalived;
+
+/// <summary>The lines of a keepalived.conf after all that happens before its words are looked at: comments, included
+/// files, conditions, parameters, sequences and lists. Source: keepalived's manual page of the file, and what
+/// `keepalived -d` shows. A short file can make a long one: what all of it becomes has its limit.</summary>
+internal sealed class KeepalivedLines(KeepalivedSource source, List<string> notes)
+{
+    /// <summary>How many letters the lines of a file may become.</summary>
+    public const int MostLetters = 4 * 1024 * 1024;
+
+    private const int MostParameters = 1000;
+    private const int MaxDepth = 20;
+
+    private readonly List<(int Number, string Text)> _lines = [];
+    private readonly Dictionary<string, string> _parameters = new(StringComparer.Ordinal)
+    {
+        ["_INSTANCE"] = source.ConfigId,
+        ["_PWD"] = source.Folder,
+        ["_HASH"] = "#",
+        ["_BANG"] = "!",
+    };
+
+    private int _left = MostLetters;
+
+    /// <summary>Why nothing of the file can be used; empty where it can.</summary>
+    public string Problem { get; private set; } = "";
+
+    /// <summary>The lines, each with its number.</summary>
+    public IReadOnlyList<(int Number, string Text)> Of(string text)
+    {
+        Read(text, source.Folder, null, 0);
+        return _lines;
+    }
+
+    // Lines of an included file have the number of the line that names it.
+    private void Read(string text, string folder, int? at, int depth)
+    {
+        var lines = text.ReplaceLineEndings("\n").Split('\n');
+        for (var index = 0; index < lines.Length && Problem.Length == 0; index++)
+        {
+            var number = at ?? index + 1;
+            var line = WithoutComment(lines[index]);
+            if (KeepalivedMacros.IncludedName(line) is { } name)
+            {
+                Include(name, folder, number, depth);
+                continue;
+            }
+
+            if (KeepalivedMacros.IsDefinition(line))
+            {
+                // A definition goes on after a backslash at the end of its line.
+                var whole = new StringBuilder(line);
+                while (whole.Length > 0 && whole[^1] == '\\' && index + 1 < lines.Length)
+                {
+                    whole.Length--;
+                    whole.Append('\n').Append(WithoutComment(lines[++index]));
+                }
+
+                line = whole.ToString();
+            }
+
+            Take(number, line, 0);
+        }
+    }
+
+    private void Include(string name, string folder, int number, int depth)
+    {
+        if (source.Include is null || depth >= MaxDepth)
+        {
+            notes.Add($"{number}: the included file was not read; import it by itself: {name}");
+            return;
+        }
+
+        var files = source.Include(name, folder);
+        if (files.Count == 0)
+        {
+            notes.Add($"{number}: there is no file {name}; nothing was included");
+        }
+
+        foreach (var (where, text) in files)
+        {
+            if (text is null)
+            {
+                notes.Add($"{number}: a file of {name} cannot be read; it was not included");
+                continue;
+            }
+
+            _parameters["_PWD"] = where;
+            Read(text, where, number, depth + 1);
+        }
+
+        _parameters["_PWD"] = folder;
+    }
+
+    private void Take(int number, string line, int depth)
+    {
+        _left -= line.Length + 1;
+        if (Problem.Length > 0 || _left < 0)
+        {
+            Problem = $"{number}: variables in variables make more than {MostLetters} letters";
+            return;
+        }
+
+        if (line.StartsWith('@'))
+        {
+            var (condition, rest) = KeepalivedMacros.FirstWord(line[1..]);
+            if (condition.StartsWith('^') ? condition[1..] != source.ConfigId : condition == source.ConfigId)
+            {
+                Take(number, rest, depth + 1);
+            }
+        }
+        else if (KeepalivedMacros.IsDefinition(line))
+        {
+            var end = line.IndexOf('=', StringComparison.Ordinal);
+            if (_parameters.Count < MostParameters || _parameters.ContainsKey(line[1..end]))
+            {
+                _parameters[line[1..end]] = line[(end + 1)..].Trim();
+            }
+        }
+        else if (KeepalivedMacros.Repetition(line) is { } repetition)
+        {
+            Repeat(number, repetition, depth);
+        }
+        else if (depth <= MaxDepth && Substitute(line) is { } changed)
+        {
+            const StringSplitOptions Lines = StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries;
+            foreach (var part in changed.Split('\n', Lines))
+            {
+                Take(number, part, depth + 1);
+            }
+        }
+        else if (line.Length > 0)
+        {
+            _lines.Add((number, line));
+        }
+    }
+
+    private void Repeat(int number, KeepalivedRepetition repetition, int depth)
+    {
+        foreach (var values in repetition.Rounds)
+        {
+            foreach (var (name, value) in repetition.Names.Zip(values))
+            {
+                _parameters[name] = value;
+            }
+
+            Take(number, repetition.Line, depth + 1);
+            if (Problem.Length > 0)
+            {
+                return;
+            }
+        }
+    }
+
+    // ${NAME} anywhere, $NAME where a blank or the line's end follows; what is not defined stays. Null for no change.
+    private string? Substitute(string line)
+    {
+        StringBuilder? changed = null;
+        var from = 0;
+        for (var at = line.IndexOf('$', StringComparison.Ordinal); at >= 0; at = line.IndexOf('$', at + 1))
+        {
+            var isBraced = at + 1 < line.Length && line[at + 1] == '{';
+            var start = isBraced ? at + 2 : at + 1;
+            var end = start;
+            while (end < line.Length && KeepalivedMacros.IsOfName(line[end]))
+            {
+                end++;
+            }
+
+            var isWhole = isBraced
+                ? end < line.Length && line[end] == '}'
+                : end == line.Length || char.IsWhiteSpace(line[end]);
+            if (!isWhole || !_parameters.TryGetValue(line[start..end], out var value))
+            {
+                continue;
+            }
+
+            changed ??= new StringBuilder();
+            changed.Append(line, from, at - from).Append(value);
+            from = isBraced ? end + 1 : end;
+            at = from - 1;
+            if (changed.Length > _left)
+            {
+                break;
+            }
+        }
+
+        return changed?.Append(line, from, line.Length - from).ToString();
+    }
+
+    // Only double quotes keep # and ! from beginning a comment.
+    private static string WithoutComment(string line)
+    {
+        var isQuoted = false;
+        for (var at = 0; at < line.Length; at++)
+        {
+            switch (line[at])
+            {
+                case '\\':
+                    at++;
+                    break;
+                case '"':
+                    isQuoted = !isQuoted;
+                    break;
+                case '#' or '!' when !isQuoted:
+                    return line[..at].Trim();
+            }
+        }
+
+        return line.Trim();
+    }
+}

@@ -1,0 +1,67 @@
+using System.Globalization;
+using Ha.Hocon;
+using Ha.Vrrp.Config.Routes;
+
+namespace Ha.Vrrp.Keepalived;
+
+/// <summary>virtual_routes and virtual_rules: lines in the words of `ip route add` and `ip rule add`, with some of
+/// keepalived's own.</summary>
+internal static class KeepalivedRoutes
+{
+    // What a line can do without, and how many words follow each.
+    private static readonly Dictionary<string, int> s_dropped = new(StringComparer.Ordinal)
+    {
+        ["no_track"] = 0, ["track_group"] = 1, ["proto"] = 1, ["protocol"] = 1, ["realms"] = 1, ["rtt"] = 1, ["rttvar"] = 1,
+        ["rto_min"] = 1, ["features"] = 1, ["fastopen_no_cookie"] = 1, ["congctl"] = 1,
+    };
+
+    /// <summary>Carries the lines of a block; each that cannot be carried is said.</summary>
+    public static HoconValue? Of(KeepalivedFile file, KeepalivedStatement block)
+    {
+        var isRule = block.Name == "virtual_rules";
+        var texts = new List<string>();
+        foreach (var line in block.Block ?? [])
+        {
+            var text = TextOf(file, line);
+            var problem = isRule ? RuleText.Read(text).Problem : RouteText.Read(text).Problem;
+            if (problem.Length > 0)
+            {
+                file.Note(block, $"has a {(isRule ? "rule" : "route")} on line {line.Line} that was left out: {problem}");
+                continue;
+            }
+
+            texts.Add(text);
+        }
+
+        return texts.Count == 0 ? null : KeepalivedFile.Texts(texts);
+    }
+
+    private static string TextOf(KeepalivedFile file, KeepalivedStatement line)
+    {
+        var words = new List<string>();
+        for (var at = 0; at < line.Words.Count; at++)
+        {
+            var word = line.Words[at];
+            if (s_dropped.TryGetValue(word, out var count))
+            {
+                file.Note(line, word == "no_track"
+                    ? "stands without no_track: what somebody takes away is set again"
+                    : $"stands without {string.Join(' ', line.Words.Skip(at).Take(count + 1))}");
+                at += count;
+                continue;
+            }
+
+            words.Add(word);
+
+            // The same number is a decimal one to keepalived, and to ip one of base 16.
+            if (word is "tos" or "dsfield" && at + 1 < line.Words.Count
+                && byte.TryParse(line.Words[at + 1], NumberStyles.None, CultureInfo.InvariantCulture, out var service))
+            {
+                words.Add($"0x{service:x2}");
+                at++;
+            }
+        }
+
+        return string.Join(' ', words);
+    }
+}

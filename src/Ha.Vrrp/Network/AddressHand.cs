@@ -1,0 +1,454 @@
+using Ha.Resources.Agents.Vip;
+using Ha.Resources.Linux.Rtnetlink;
+using Ha.Vrrp.Guard;
+
+namespace Ha.Vrrp.Network;
+
+/// <summary>What the hand that sets addresses is asked for.</summary>
+internal enum HandOrder
+{
+    /// <summary>Set all addresses of a router, and hold them.</summary>
+    Install,
+
+    /// <summary>Take them away.</summary>
+    Remove,
+
+    /// <summary>Announce each once; Number says how often that was done before.</summary>
+    Announce,
+}
+
+/// <summary>One order.</summary>
+internal readonly record struct HandCommand(HandOrder Order, int Router, int Number);
+
+/// <summary>A thread that sets, renews, removes and announces addresses, so that no advert waits for the kernel's lock
+/// on its interfaces, which others may hold for long. Addresses are leased: they end by themselves when this process
+/// does, or when the thread that sends adverts has not moved for a while.</summary>
+internal sealed class AddressHand : IDisposable
+{
+    /// <summary>How long the kernel keeps an address that nobody renews: measured, it is gone within half a second
+    /// more.</summary>
+    public const uint LeaseSeconds = 2;
+
+    // So many tries fit into a lease.
+    private const long RenewIntervalNs = 400 * LinkClock.Millisecond;
+
+    // When the adverts' thread has not moved for so long, addresses are not renewed.
+    private const long SilenceLimitNs = LinkClock.Second;
+
+    // From this announcement on the old holder is silent, and the other form does no harm.
+    private const int QuestionFrom = 3;
+    private const int QueueSize = 1024;
+
+    // Switching a device off holds the kernel's lock for tens of milliseconds: nobody waits for that in a handover.
+    private const long SwitchOffDelayNs = 300 * LinkClock.Millisecond;
+
+    // The one before may answer for a moment after we have begun, by the same hardware address: then switches look for
+    // it there, and whoever asks is lost until they hear us again.
+    private static readonly long[] s_recallAfterNs =
+        [.. new[] { 2, 4, 7, 10, 14, 19, 25, 32, 40, 50, 62, 76 }.Select(ms => ms * LinkClock.Millisecond)];
+
+    private const int NoSuchAddress = 99;
+    private const int NoSuchDevice = 19;
+
+    private readonly HeldAddress[][] _addresses;
+    private readonly HeldRoute[][] _routes;
+    private readonly int[] _devices;
+    private readonly bool[] _isHeld;
+    private readonly long[] _switchOffAt;
+    private readonly bool[] _isOwner;
+    private readonly long[] _announcedAt;
+    private readonly int[] _recalls;
+    private readonly LinkSocket[] _voices;
+    private readonly int[] _voiceDevices;
+    private readonly LinkRing<HandCommand> _orders = new(QueueSize);
+    private readonly LinkSignal _told;
+    private readonly LinkSignal _signal = new();
+    private readonly LinkSignal _done = new();
+    private readonly NetlinkSocket _netlink = new();
+    private readonly Func<long> _heartbeat;
+    private readonly GuardBoard? _board;
+    private readonly byte[] _scratch = new byte[LinkMessageCodec.MaxBytes];
+    private Thread? _thread;
+    private long _asked;
+    private long _carriedOut;
+    private volatile bool _isEnding;
+
+    /// <summary>Prepares it; <see cref="Start"/> begins.</summary>
+    /// <param name="addresses">The addresses by router.</param>
+    /// <param name="routes">The routes and rules that come and go with them.</param>
+    /// <param name="devices">The device of ours by router; 0 for none.</param>
+    /// <param name="isOwner">The addresses are the host's own: they are announced, and never set or removed.</param>
+    /// <param name="voices">Interfaces by which is announced.</param>
+    /// <param name="told">Raised when there is an event.</param>
+    /// <param name="heartbeat">When the adverts' thread last moved.</param>
+    /// <param name="board">Where the guard reads what is held; null for no guard.</param>
+    public AddressHand(
+        HeldAddress[][] addresses, HeldRoute[][] routes, int[] devices, bool[] isOwner,
+        IReadOnlyDictionary<int, LinkSocket> voices, LinkSignal told, Func<long> heartbeat, GuardBoard? board)
+    {
+        _addresses = addresses;
+        _routes = routes;
+        _devices = devices;
+        _isOwner = isOwner;
+        _isHeld = new bool[addresses.Length];
+        _switchOffAt = new long[addresses.Length];
+        Array.Fill(_switchOffAt, long.MaxValue);
+        _announcedAt = new long[addresses.Length];
+        _recalls = new int[addresses.Length];
+        Array.Fill(_recalls, s_recallAfterNs.Length);
+        _voiceDevices = [.. voices.Keys];
+        _voices = [.. voices.Values];
+        _told = told;
+        _heartbeat = heartbeat;
+        _board = board;
+    }
+
+    /// <summary>What the others should know.</summary>
+    public LinkRing<LinkEvent> Events { get; } = new(QueueSize);
+
+    /// <summary>Begins.</summary>
+    public void Start()
+    {
+        _thread = new Thread(Run) { IsBackground = true, Name = "addresses" };
+        _thread.Start();
+    }
+
+    /// <summary>Asks for something; called by the adverts' thread alone.</summary>
+    public void Ask(HandOrder order, int router, int number = 0)
+    {
+        if (_orders.TryPut(new HandCommand(order, router, number)))
+        {
+            _asked++;
+            _signal.Raise();
+        }
+    }
+
+    /// <summary>Waits until all that was asked is done.</summary>
+    /// <param name="limitNs">At most so long.</param>
+    public void WaitUntilDone(long limitNs)
+    {
+        var end = LinkClock.Now + limitNs;
+        while (Volatile.Read(ref _carriedOut) < _asked && LinkClock.Now < end)
+        {
+            _ = _done.Wait(end - LinkClock.Now);
+        }
+    }
+
+    /// <summary>True while a router's addresses are set.</summary>
+    public bool Holds(int router) => Volatile.Read(ref _isHeld[router]);
+
+    /// <summary>Somebody took an address of ours away, or a device: set what is missing. Called by any thread.
+    /// </summary>
+    public void Look() => _signal.Raise();
+
+    /// <summary>Ends the thread and takes away what is left.</summary>
+    public void Dispose()
+    {
+        _isEnding = true;
+        _signal.Raise();
+        _thread?.Join();
+        _netlink.Dispose();
+        _signal.Dispose();
+        _done.Dispose();
+    }
+
+    /// <summary>Takes away what an earlier run, or another program, may have left, in every form: one address with two
+    /// prefix lengths is two to the kernel. Called before the start.</summary>
+    /// <param name="isKept">By router: its addresses are in use.</param>
+    public void Sweep(bool[] isKept)
+    {
+        var all = Netlink.List(out _);
+        for (var router = 0; router < _addresses.Length; router++)
+        {
+            if (isKept[router])
+            {
+                continue;
+            }
+
+            RemoveRoutes(router);
+            if (!_isOwner[router])
+            {
+                foreach (var one in all.Where(one => _addresses[router].Any(address =>
+                    (one.Device == address.Device || one.Device == address.Voice)
+                    && address.Address == VrrpAddress.Of(one.Address))))
+                {
+                    _ = Netlink.Delete(one.Device, one.Address, one.Prefix);
+                }
+
+                Remove(router);
+            }
+        }
+    }
+
+    private void Run()
+    {
+        _ = RealTime.Enter(RealTime.HandPriority);
+        var renewAt = LinkClock.Now + RenewIntervalNs;
+        while (!_isEnding)
+        {
+            _ = _signal.Wait(Math.Min(renewAt, Math.Min(NextSwitchOff(), NextRecall())) - LinkClock.Now);
+            while (_orders.TryTake(out var command))
+            {
+                CarryOut(command);
+                Volatile.Write(ref _carriedOut, _carriedOut + 1);
+                _done.Raise();
+            }
+
+            var now = LinkClock.Now;
+            Recall(now);
+            SwitchOff(now);
+            if (now >= renewAt)
+            {
+                renewAt = now + RenewIntervalNs;
+                Renew(now);
+            }
+        }
+
+        RealTime.Leave();
+    }
+
+    private void CarryOut(HandCommand command)
+    {
+        switch (command.Order)
+        {
+            case HandOrder.Install:
+                Volatile.Write(ref _isHeld[command.Router], true);
+                _board?.Hold(command.Router, true);
+                Install(command.Router);
+                SetRoutes(command.Router, tells: true);
+                break;
+            case HandOrder.Remove:
+                Volatile.Write(ref _isHeld[command.Router], false);
+                _recalls[command.Router] = s_recallAfterNs.Length;
+                RemoveRoutes(command.Router);
+                if (!_isOwner[command.Router])
+                {
+                    Remove(command.Router);
+                }
+
+                _board?.Hold(command.Router, false);
+
+                break;
+            default:
+                if (_isHeld[command.Router])
+                {
+                    Announce(command.Router, command.Number);
+                    if (command.Number == 1)
+                    {
+                        _announcedAt[command.Router] = LinkClock.Now;
+                        _recalls[command.Router] = 0;
+                    }
+                }
+
+                break;
+        }
+    }
+
+    private void Install(int router)
+    {
+        if (_isOwner[router])
+        {
+            return;
+        }
+
+        _switchOffAt[router] = long.MaxValue;
+        Switch(router, isUp: true);
+        foreach (var address in _addresses[router])
+        {
+            var error = _netlink.Ask(address.Add);
+            if (error is not 0 and not Netlink.Exists)
+            {
+                Tell(LinkEventKind.Refused, router, address.Address, error);
+            }
+        }
+    }
+
+    private void Remove(int router)
+    {
+        foreach (var address in _addresses[router])
+        {
+            var error = _netlink.Ask(address.Remove);
+            if (error is not 0 and not NoSuchAddress and not NoSuchDevice)
+            {
+                Tell(LinkEventKind.Refused, router, address.Address, error);
+            }
+        }
+
+        _switchOffAt[router] = _devices[router] == 0 ? long.MaxValue : LinkClock.Now + SwitchOffDelayNs;
+    }
+
+    private void SetRoutes(int router, bool tells)
+    {
+        for (var index = 0; index < _routes[router].Length; index++)
+        {
+            if (_routes[router][index].Set(_netlink) is not 0 and var error && tells)
+            {
+                TellRoute(router, index, error);
+            }
+        }
+    }
+
+    // Rules first: no packet is to look for a route that is gone.
+    private void RemoveRoutes(int router)
+    {
+        for (var index = _routes[router].Length - 1; index >= 0; index--)
+        {
+            if (_routes[router][index].Remove(_netlink) is not 0 and var error)
+            {
+                TellRoute(router, index, error);
+            }
+        }
+    }
+
+    private long NextSwitchOff()
+    {
+        var next = long.MaxValue;
+        foreach (var at in _switchOffAt)
+        {
+            next = Math.Min(next, at);
+        }
+
+        return next;
+    }
+
+    // One at a time: an order that came meanwhile is more urgent than the next.
+    private void SwitchOff(long now)
+    {
+        for (var router = 0; router < _switchOffAt.Length; router++)
+        {
+            if (_switchOffAt[router] <= now)
+            {
+                _switchOffAt[router] = long.MaxValue;
+                Switch(router, isUp: false);
+                return;
+            }
+        }
+    }
+
+    private void Switch(int router, bool isUp)
+    {
+        if (_devices[router] is not 0 and var device)
+        {
+            var length = LinkMessageCodec.EncodeSwitch(device, isUp, _scratch);
+            _ = _netlink.Ask(_scratch.AsSpan(0, length));
+        }
+    }
+
+    private void Renew(long now)
+    {
+        var isSilent = now - _heartbeat() > SilenceLimitNs;
+        for (var router = 0; router < _addresses.Length; router++)
+        {
+            if (!_isHeld[router])
+            {
+                continue;
+            }
+
+            // Routes have no lease: with addresses that end by themselves they are taken away.
+            if (isSilent)
+            {
+                RemoveRoutes(router);
+                continue;
+            }
+
+            if (!_isOwner[router])
+            {
+                foreach (var address in _addresses[router])
+                {
+                    _ = _netlink.Ask(address.Add);
+                }
+            }
+
+            SetRoutes(router, tells: false);
+        }
+    }
+
+    private void Announce(int router, int before)
+    {
+        foreach (var address in _addresses[router])
+        {
+            if (VoiceOf(address.Voice) is not { } voice)
+            {
+                continue;
+            }
+
+            _ = voice.Send(address.Announcement);
+            if (before >= QuestionFrom && address.Question.Length > 0)
+            {
+                _ = voice.Send(address.Question);
+            }
+        }
+    }
+
+    private long NextRecall()
+    {
+        var next = long.MaxValue;
+        for (var router = 0; router < _recalls.Length; router++)
+        {
+            if (_recalls[router] < s_recallAfterNs.Length)
+            {
+                next = Math.Min(next, _announcedAt[router] + s_recallAfterNs[_recalls[router]]);
+            }
+        }
+
+        return next;
+    }
+
+    // One frame for each hardware address is enough for switches.
+    private void Recall(long now)
+    {
+        for (var router = 0; router < _recalls.Length; router++)
+        {
+            if (_recalls[router] == s_recallAfterNs.Length
+                || now < _announcedAt[router] + s_recallAfterNs[_recalls[router]])
+            {
+                continue;
+            }
+
+            _recalls[router]++;
+            if (_addresses[router] is [var first, ..] && VoiceOf(first.Voice) is { } voice)
+            {
+                _ = voice.Send(first.Announcement);
+            }
+        }
+    }
+
+    private LinkSocket? VoiceOf(int device)
+    {
+        for (var index = 0; index < _voiceDevices.Length; index++)
+        {
+            if (_voiceDevices[index] == device)
+            {
+                return _voices[index];
+            }
+        }
+
+        return null;
+    }
+
+    private void TellRoute(int router, int index, int error)
+    {
+        _ = Events.TryPut(new LinkEvent
+        {
+            Kind = LinkEventKind.RouteRefused,
+            At = LinkClock.Now,
+            Router = router,
+            Number = error,
+            Length = index,
+        });
+        _told.Raise();
+    }
+
+    private void Tell(LinkEventKind kind, int router, VrrpAddress address, int number)
+    {
+        _ = Events.TryPut(new LinkEvent
+        {
+            Kind = kind,
+            At = LinkClock.Now,
+            Router = router,
+            Address = address,
+            Number = number,
+        });
+        _told.Raise();
+    }
+}
