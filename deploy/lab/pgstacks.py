@@ -483,14 +483,14 @@ class Patroni(Stack):
     def make(self):
         self.servers.own()
         for host in self.hosts:
-            self.servers.write(host, f"{HOME}/patroni.yml", self.words(host))
+            self.servers.write(host, f"{HOME}/patroni.yml", self.configuration(host))
             self.begin_etcd(host)
         wait("etcd", lambda: "is healthy" in self.lab.on(
             "n1", "sh", "-c", "ETCDCTL_API=3 etcdctl --endpoints=10.77.0.11:2379 endpoint health 2>&1", check=False), limit=60)
         for host in self.hosts:
             self.begin_patroni(host)
 
-    def words(self, host):
+    def configuration(self, host):
         address = f"10.77.0.1{host[1:]}"
         access = {"username": "postgres"}
         return json.dumps({

@@ -1,7 +1,0 @@
-namespace Ha.Tests.Redis;
-
-/// <summary>A test with real servers.</summary>
-internal sealed class RedisFactAttribute : FactAttribute
-{
-    public RedisFactAttribute() => Skip = RedisFarm.WhyNot;
-}
