@@ -94,6 +94,9 @@ def mistakes(commands: list[Command], steps: list[Step]) -> list[str]:
             found.append(f"{step.place}: nothing judges `{step.text}`; add `says`, or a look at what it did")
         for file in step.noted("file"):
             tool = re.sub(r"^\S+ (--engine \w+ )?", "", step.text).split()[0]
-            if not re.search(rf'(Lab\.Tool|tools\.Of)\("{tool}"|Lab\.{tool.title()}\(', (TESTS / file).read_text(encoding="utf8")):
+            source = (TESTS / file).read_text(encoding="utf8")
+            if not re.search(rf'Lab\.Tool\("{tool}"|Lab\.{tool.title()}\(', source):
                 found.append(f"{step.place}: {file} does not run `lab {tool}`")
+            if (engine := re.search(r"--engine (\w+)", step.text)) and f"Engine.{engine[1].title()}" not in source:
+                found.append(f"{step.place}: {file} does not run on the engine {engine[1]}")
     return found

@@ -1,15 +1,21 @@
 namespace Ha.Lab.Tests;
 
 /// <summary>The main job, with real daemons.</summary>
+[Requires(Need.Lab)]
 public sealed class FailoverTests
 {
-    [LabFact]
-    public void A_killed_host_is_fenced_and_its_group_moves_a_drain_moves_it_and_a_restart_of_ha_stops_nothing()
+    [Fact]
+    public void A_killed_host_fails_over_on_the_embedded_engine() => Play(Engine.Embedded);
+
+    [Fact, Requires(Need.Corosync), Trait("Tier", "full/lab")]
+    public void A_killed_host_fails_over_on_corosync() => Play(Engine.Corosync);
+
+    // A killed host is fenced and its group moves, a drain moves it again, and a restart of ha stops nothing.
+    private static void Play(Engine engine)
     {
-        using var lab = Lab.Up(3);
-        lab.UntilEpoch();
+        using var lab = Lab.Up(3, engine);
         lab.Apply(1, text => text);
-        lab.Until("the group", () => lab.IsSettled(1, 3) && lab.Where(1).Length == 1);
+        lab.UntilReady();
         var first = lab.Where(1)[0];
         Assert.Equal([first], lab.HaveAddress());
 
@@ -43,9 +49,9 @@ public sealed class FailoverTests
 
         // What the killed host did not see, and what it lost with its disk, it has from the others.
         string[] Stories() => [.. Enumerable.Range(1, 3).Select(lab.Events)];
-        Lab.UntilLate(
-            "the same story on all hosts", () => Stories().Distinct().ToList() is [{ Length: > 0 }],
-            () => string.Join("\n\n", Stories()));
+        Eventually.True(
+            () => Stories().Distinct().ToList() is [{ Length: > 0 }], "the same events on all hosts",
+            () => string.Join("\n\n", Stories()), TimeSpan.FromSeconds(2));
     }
 
     private static string ProgramOn(Lab lab, int host) =>

@@ -8,47 +8,53 @@ namespace Ha.Lab.Tests;
 /// </summary>
 internal sealed class Lab : IDisposable
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(90);
+    // Long enough that a busy machine does not look like a failed host. `lab faults` covers fast failure detection.
+    private const int TokenMs = 3000;
+
     private static int s_count;
 
     private readonly string _prefix;
+    private readonly int _hosts;
 
-    private Lab(string prefix) => _prefix = prefix;
+    private Lab(string prefix, int hosts) => (_prefix, _hosts) = (prefix, hosts);
 
-    /// <summary>Why no lab can be made here; empty when one can.</summary>
-    public static string WhyNot =>
-        Environment.UserName != "root" ? "the lab needs root, for network namespaces"
-        : !File.Exists(Program) ? "artifacts/ha is missing: dotnet publish src/Ha.Node -c Release -o artifacts/ha"
-        : !File.Exists("/usr/sbin/corosync") ? "corosync is not installed: deploy/need corosync"
-        : "";
-
-    public static string Root { get; } = FindRoot();
-
-    private static string Program => Path.Combine(Root, "artifacts/ha/ha");
+    public static string Root => Repository.Root;
 
     /// <summary>Runs one of the lab's tools, which makes a lab of its own, judges it, and ends it.</summary>
-    public static (int Code, string Output) Tool(string name, params string[] words) =>
-        Run(Path.Combine(Root, "deploy/lab/lab"), [name, "--prefix", NewPrefix(), .. words]);
+    public static (int Code, string Output) Tool(string name, Engine engine, params string[] words)
+    {
+        string[] arguments = ["--engine", NameOf(engine), name, "--prefix", NewPrefix(), .. words];
+        var (code, output) = Run(Path.Combine(Root, "deploy/lab/lab"), arguments);
+        return (code, code == 0 ? output : $"lab {string.Join(' ', arguments)} exited with {code}\n{output}");
+    }
 
     /// <summary>A journey of the package on two Debian hosts of their own.</summary>
     public static (int Code, string Output) Packages(string release) =>
         Run("/usr/bin/env", [$"HA_DEBIAN_RELEASE={release}", Path.Combine(Root, "deploy/lab/lab"), "packages", "--name", NewPrefix()]);
 
-    /// <summary>What the tool for Debian hosts does with those of a name.</summary>
-    public static (int Code, string Output) Debian(string release, string name, params string[] words) => Run(
-        "/usr/bin/env",
-        [$"HA_DEBIAN_RELEASE={release}", Path.Combine(Root, "deploy/lab/debian"), "--name", name, .. words]);
-
     /// <summary>The tool that types the commands of the manual.</summary>
     public static (int Code, string Output) Manual(params string[] words) =>
         Run(Path.Combine(Root, "deploy/lab/manual"), words);
 
-    public static Lab Up(int hosts, int tokenMs = 1000)
+    /// <summary>Boots the hosts, and returns once all of them have joined one cluster.</summary>
+    public static Lab Up(int hosts, Engine engine)
     {
-        var lab = new Lab(NewPrefix());
-        lab.Command("down");
-        lab.Command("up", $"{hosts}", "--token", $"{tokenMs}");
-        return lab;
+        var lab = new Lab(NewPrefix(), hosts);
+        try
+        {
+            lab.Command("down");
+            var (code, output) = Run(
+                Path.Combine(Root, "deploy/lab/lab"),
+                ["--prefix", lab._prefix, "--engine", NameOf(engine), "up", $"{hosts}", "--token", $"{TokenMs}"]);
+            Assert.True(code == 0, output);
+            lab.Until("one coordinator on all hosts", lab.HasOneCoordinator);
+            return lab;
+        }
+        catch
+        {
+            lab.Dispose();
+            throw;
+        }
     }
 
     public string Command(params string[] words) => Run(Path.Combine(Root, "deploy/lab/lab"), ["--prefix", _prefix, .. words]).Output;
@@ -56,7 +62,7 @@ internal sealed class Lab : IDisposable
     public (int Code, string Output) On(int host, params string[] words) =>
         Run(Path.Combine(Root, "deploy/lab/lab"), ["--prefix", _prefix, "shell", $"{host}", .. words]);
 
-    public (int Code, string Output) Ha(int host, params string[] words) => On(host, [Program, .. words]);
+    public (int Code, string Output) Ha(int host, params string[] words) => On(host, [Repository.LabProgram, .. words]);
 
     /// <summary>The status that a host gives, as `ha status --json` has it; null when it gives none. Asked from
     /// outside: a process for each look would be what the machine does most.</summary>
@@ -82,23 +88,14 @@ internal sealed class Lab : IDisposable
     }
 
     /// <summary>Waits for a state; the state is what is waited for, never the clock.</summary>
-    public void Until(string what, Func<bool> condition) =>
-        Until(what, condition, s_limit, TimeSpan.FromMilliseconds(50), () => Command("status"));
+    public void Until(string what, Func<bool> condition) => Eventually.True(
+        condition, what, () => $"lab {_prefix}:\n{Command("status")}", TimeSpan.FromMilliseconds(50));
 
-    /// <summary>The same for what the hosts do beside their work, within minutes: looked at so seldom that it holds
-    /// nothing up.</summary>
-    public static void UntilLate(string what, Func<bool> condition, Func<string> show) =>
-        Until(what, condition, TimeSpan.FromMinutes(4), TimeSpan.FromSeconds(2), show);
-
-    private static void Until(string what, Func<bool> condition, TimeSpan limit, TimeSpan rest, Func<string> show)
-    {
-        var watch = Stopwatch.StartNew();
-        while (!condition())
-        {
-            Assert.True(watch.Elapsed < limit, $"waited {limit.TotalSeconds} s for {what}\n{(watch.Elapsed < limit ? "" : show())}");
-            Thread.Sleep(rest);
-        }
-    }
+    /// <summary>Waits until every host sees all hosts online, no transition in progress, and the example's group
+    /// running.</summary>
+    public void UntilReady() => Until(
+        "a ready cluster",
+        () => Enumerable.Range(1, _hosts).All(host => IsSettled(host, _hosts) && Where(host).Length == 1));
 
     public bool IsSettled(int host, int online) =>
         Status(host) is { } status && status.GetProperty("state").GetString() is "HEALTHY" or "DEGRADED"
@@ -130,9 +127,6 @@ internal sealed class Lab : IDisposable
             .Where(item => item.GetProperty("kind").GetString() != "history")
             .Select(item => $"{item.GetProperty("number")} {item.GetProperty("text")}"))
         : "";
-
-    public void UntilEpoch() => Until(
-        "an epoch", () => Status(1) is { } status && status.GetProperty("coordinator").GetString() != "");
 
     /// <summary>A state that must last: looked at again and again, for a while.</summary>
     public void Holds(TimeSpan span, string what, Func<bool> condition)
@@ -197,6 +191,12 @@ internal sealed class Lab : IDisposable
 
     public void Dispose() => Command("down");
 
+    private static string NameOf(Engine engine) => engine == Engine.Embedded ? "embedded" : "corosync";
+
+    private bool HasOneCoordinator() =>
+        Enumerable.Range(1, _hosts).Select(host => Status(host)?.GetProperty("coordinator").GetString())
+            .Distinct().ToList() is [{ Length: > 0 }];
+
     private async ValueTask<Stream> Connect(int host, CancellationToken cancel)
     {
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
@@ -246,16 +246,5 @@ internal sealed class Lab : IDisposable
         var output = process.StandardOutput.ReadToEnd();
         process.WaitForExit();
         return (process.ExitCode, output.Length > 0 && process.ExitCode == 0 ? output : output + errors.Result);
-    }
-
-    private static string FindRoot()
-    {
-        var folder = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(folder, "HaCluster.sln")))
-        {
-            folder = Path.GetDirectoryName(folder)!;
-        }
-
-        return folder;
     }
 }

@@ -5,10 +5,7 @@ namespace Ha.Lab.Tests;
 /// <summary>The commands of README.md and docs/, typed as the pages have them by the scripts in manual/.</summary>
 public sealed class ManualTests(ITestOutputHelper log)
 {
-    private static string? WhyNoPython =>
-        File.Exists("/usr/bin/python3") ? null : "python3 is not installed: deploy/need python3";
-
-    [PythonFact]
+    [Fact, Requires(Need.Python)]
     public void Each_command_of_the_pages_has_a_step()
     {
         var (code, output) = Lab.Manual("check");
@@ -16,7 +13,7 @@ public sealed class ManualTests(ITestOutputHelper log)
         log.WriteLine($"RAN: {output}");
     }
 
-    [PythonTheory]
+    [Theory, Requires(Need.Python)]
     [InlineData("```\nha status --new     what it does\n```", "README.md:4: no test runs `ha status --new`")]
     [InlineData("    unheard-of now  # a remark", "no test runs `unheard-of now`")]
     [InlineData("Then `ha node\nnew`.", "no test runs `ha node new`")]
@@ -35,10 +32,10 @@ public sealed class ManualTests(ITestOutputHelper log)
         Assert.Contains(expected, output, StringComparison.Ordinal);
     }
 
-    [HostsFact]
+    [Fact, Requires(Need.Lab, Need.ManualHosts), Trait("Tier", "full/manual")]
     public void What_administrators_type_works_on_Debian_hosts() => Play("hosts");
 
-    [LabFact]
+    [Fact, Requires(Need.Lab, Need.Corosync), Trait("Tier", "full/manual")]
     public void What_developers_type_works_in_the_source() => Play("source");
 
     internal static void Play(string part)
@@ -46,21 +43,5 @@ public sealed class ManualTests(ITestOutputHelper log)
         var (code, output) = Lab.Manual("--prefix", Lab.NewPrefix(), part);
         Assert.True(code == 0, output);
         Assert.Matches(@"\n[1-9]\d* commands did what the pages say", output);
-    }
-
-    private sealed class PythonFactAttribute : FactAttribute
-    {
-        public PythonFactAttribute() => Skip = WhyNoPython;
-    }
-
-    private sealed class PythonTheoryAttribute : TheoryAttribute
-    {
-        public PythonTheoryAttribute() => Skip = WhyNoPython;
-    }
-
-    private sealed class HostsFactAttribute : FactAttribute
-    {
-        public HostsFactAttribute() => Skip = PackageFactAttribute.ReasonOf("bookworm")
-            ?? (Lab.Manual("ready") is (not 0, var why) ? why.Trim() : null);
     }
 }

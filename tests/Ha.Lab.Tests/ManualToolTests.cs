@@ -4,12 +4,6 @@ namespace Ha.Lab.Tests;
 [Collection("alone")]
 public sealed class ManualToolTests
 {
-    [ToolsFact]
+    [Fact, Requires(Need.Lab, Need.Corosync), Trait("Tier", "full/benchmarks")]
     public void Each_tool_works_in_its_smallest_form() => ManualTests.Play("tools");
-
-    private sealed class ToolsFactAttribute : FactAttribute
-    {
-        public ToolsFactAttribute() => Skip = Lab.WhyNot is { Length: > 0 } why ? why
-            : Environment.GetEnvironmentVariable("HA_TEST_TOOLS") is not "1" ? "it takes twenty minutes: HA_TEST_TOOLS=1" : null;
-    }
 }

@@ -3,24 +3,41 @@ namespace Ha.Lab.Tests;
 /// <summary>A host that is cut off from two others, for each policy: with real daemons, in one lab, one after the
 /// other.
 /// </summary>
+[Requires(Need.Lab, Need.Corosync), Trait("Tier", "full/lab")]
 public sealed class MinorityTests(MinorityTests.Shared shared) : IClassFixture<MinorityTests.Shared>
 {
     private const int NoQuorum = 106;
 
     private static readonly TimeSpan s_while = TimeSpan.FromSeconds(3);
 
-    [LabTheory]
-    [InlineData("stop", false)]
-    [InlineData("demote", false)]           // what is not promotable stops
-    [InlineData("suicide", false)]
-    [InlineData("freeze", true)]
-    [InlineData("ignore", true)]            // nothing is started without an epoch, whatever the policy; what runs goes on
-    public void A_minority_does_what_the_policy_says_without_waiting_for_anyone(string policy, bool goesOn)
+    public static TheoryData<Engine, string, bool> Cases
     {
-        var lab = shared.Lab;
+        get
+        {
+            var cases = new TheoryData<Engine, string, bool>();
+            foreach (var engine in Enum.GetValues<Engine>())
+            {
+                cases.Add(engine, "stop", false);
+                cases.Add(engine, "demote", false);     // what is not promotable stops
+                cases.Add(engine, "suicide", false);
+                cases.Add(engine, "freeze", true);
+                cases.Add(engine, "ignore", true);      // nothing is started without an epoch, whatever the policy; what runs goes on
+            }
+
+            return cases;
+        }
+    }
+
+    // Not enumerated at discovery, so that the rows run in this order and each engine needs one lab.
+    [Theory]
+    [MemberData(nameof(Cases), DisableDiscoveryEnumeration = true)]
+    public void A_minority_does_what_the_policy_says_without_waiting_for_anyone(
+        Engine engine, string policy, bool goesOn)
+    {
+        var lab = shared.LabOn(engine);
         lab.Mend();
         lab.Apply(1, text => text.Replace("no-quorum-policy = stop", $"no-quorum-policy = {policy}", StringComparison.Ordinal));
-        lab.Until("the group", () => lab.IsSettled(1, 3) && lab.Where(1).Length == 1);
+        lab.UntilReady();
         var place = lab.Where(1)[0];
         var host = int.Parse(place[1..], null);
 
@@ -41,7 +58,7 @@ public sealed class MinorityTests(MinorityTests.Shared shared) : IClassFixture<M
 
         // The others wait for the fencing, which goes on failing; then it works, and they take over.
         var other = (host % 3) + 1;
-        Assert.Equal("unclean", StateOf(lab, other, place));
+        lab.Until("the others to see it as unclean", () => StateOf(lab, other, place) == "unclean");
         Assert.DoesNotContain(Enumerable.Range(1, 3), number => number != host && lab.HasServer(number));
         var refused = lab.Ha(host, "apply", Path.Combine(Lab.Root, "hocon/examples/web.conf"), "--timeout", "3s");
         Assert.True(refused.Code == NoQuorum, $"{refused.Code}: {refused.Output}");
@@ -59,19 +76,17 @@ public sealed class MinorityTests(MinorityTests.Shared shared) : IClassFixture<M
     public sealed class Shared : IDisposable
     {
         private Lab? _lab;
+        private Engine _engine;
 
-        internal Lab Lab
+        internal Lab LabOn(Engine engine)
         {
-            get
+            if (_engine != engine)
             {
-                if (_lab is null)
-                {
-                    _lab = Lab.Up(3, tokenMs: 500);
-                    _lab.UntilEpoch();
-                }
-
-                return _lab;
+                _lab?.Dispose();
+                (_lab, _engine) = (null, engine);
             }
+
+            return _lab ??= Lab.Up(3, engine);
         }
 
         public void Dispose() => _lab?.Dispose();

@@ -1,17 +1,23 @@
 namespace Ha.Lab.Tests;
 
 /// <summary>Two hosts, with real daemons: who may go on after a cut, and who may begin.</summary>
+[Requires(Need.Lab)]
 public sealed class QuorumTests
 {
     private static readonly TimeSpan s_while = TimeSpan.FromSeconds(5);
 
-    [LabFact]
-    public void A_cut_between_two_hosts_ends_with_one_survivor_and_a_host_that_boots_alone_starts_nothing()
+    [Fact]
+    public void A_cut_between_two_hosts_leaves_one_survivor_on_the_embedded_engine() => Play(Engine.Embedded);
+
+    [Fact, Requires(Need.Corosync), Trait("Tier", "full/lab")]
+    public void A_cut_between_two_hosts_leaves_one_survivor_on_corosync() => Play(Engine.Corosync);
+
+    // After the cut, a host that boots alone must also start nothing.
+    private static void Play(Engine engine)
     {
-        using var lab = Lab.Up(2);
-        lab.UntilEpoch();
+        using var lab = Lab.Up(2, engine);
         lab.Apply(1, OfTwoHosts);
-        lab.Until("the group", () => lab.IsSettled(1, 2) && lab.Where(1).Length == 1);
+        lab.UntilReady();
 
         // A cut: each side would fence the other.
         using var witness = lab.Watch();

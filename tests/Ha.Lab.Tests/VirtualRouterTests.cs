@@ -3,52 +3,60 @@ namespace Ha.Lab.Tests;
 /// <summary>Virtual routers with real daemons: rows of the interoperation matrix, rows that only real frames show, and
 /// how an address moves.</summary>
 [Collection("alone")]
+[Requires(Need.Lab, Need.Keepalived)]
 public sealed class VirtualRouterTests(RouterTools tools) : IClassFixture<RouterTools>
 {
     public static TheoryData<string> Rows => [.. RouterTools.Rows];
 
-    [VirtualRouterTheory]
-    [MemberData(nameof(Rows))]
-    public void A_row_of_the_interoperation_matrix_passes(string row)
+    [Fact]
+    public void A_virtual_router_interoperates_with_keepalived()
     {
-        var (_, output) = tools.Of("interop");
-        if (output.Split('\n').FirstOrDefault(line => line.StartsWith($"{row}  not run", StringComparison.Ordinal)) is { } missing)
-        {
-            Console.WriteLine($"NOT RUN: {missing}");
-            return;
-        }
-
-        Assert.True(output.Contains($"{row}  passed", StringComparison.Ordinal), output);
+        var (code, output) = Lab.Tool("interop", Engine.Embedded, "I01");
+        Assert.True(code == 0 && output.Contains("I01  passed", StringComparison.Ordinal), output);
     }
 
-    [VirtualRouterFact]
+    [Theory, Requires(Need.Frr), Trait("Tier", "full/vrrp")]
+    [MemberData(nameof(Rows))]
+    public void A_row_of_the_interoperation_matrix_passes(string row) =>
+        Assert.True(tools.Interop.Output.Contains($"{row}  passed", StringComparison.Ordinal), tools.Interop.Output);
+
+    [Fact, Requires(Need.Frr), Trait("Tier", "full/vrrp")]
+    public void The_interoperation_matrix_exits_with_success() =>
+        Assert.True(tools.Interop.Code == 0, tools.Interop.Output);
+
+    [Fact, Trait("Tier", "full/vrrp")]
     public void With_made_files_of_keepalived_never_two_are_active()
     {
-        var (code, output) = tools.Of("pairs");
+        var (code, output) = Lab.Tool("pairs", Engine.Embedded, "--first", "2", "--count", "2", "--at-once", "4");
         Assert.True(code == 0 && output.Contains("4 of 4 as keepalived", StringComparison.Ordinal), output);
     }
 
     // What each row says is in tests/Ha.Tests/Vrrp/conformance.md; the output has a line for each.
-    [VirtualRouterFact]
+    [Fact, Trait("Tier", "full/vrrp")]
     public void What_only_real_frames_show()
     {
-        var (code, output) = tools.Of("conform");
+        var (code, output) = Lab.Tool("conform", Engine.Embedded);
         Assert.True(code == 0 && output.Contains(" rows passed", StringComparison.Ordinal), output);
     }
 
-    [VirtualRouterFact]
-    public void Under_the_cluster_addresses_move_and_a_fenced_one_is_never_on_two_hosts()
+    // The speed of a move depends on the machine, so the tool's limit for it is raised out of reach.
+    [Theory, Requires(Need.Corosync), Trait("Tier", "full/vrrp")]
+    [InlineData(Engine.Embedded)]
+    [InlineData(Engine.Corosync)]
+    public void Under_the_cluster_addresses_move_and_a_fenced_one_is_never_on_two_hosts(Engine engine)
     {
-        var (_, output) = tools.Of("vip");
+        var (code, output) = Lab.Tool("vip", engine, "--moves", "2", "--episodes", "3", "--limit", "60000");
+        Assert.True(code == 0, output);
         Assert.All(
             (string[])["planned move, fenced: median ", "planned move, free: median ", "power cut of the holder, fenced: ", " episodes, 0 bad"],
             line => Assert.True(output.Contains(line, StringComparison.Ordinal), output));
     }
 
-    [VirtualRouterFact]
+    [Fact, Trait("Tier", "full/vrrp")]
     public void An_address_moves_in_every_way_and_no_frame_has_it_with_another_address_of_hardware()
     {
-        var (_, output) = tools.Of("vrrp");
+        var (code, output) = Lab.Tool("vrrp", Engine.Embedded, "--interval", "100", "--runs", "1");
+        Assert.True(code == 0, output);
         var lines = output.Split('\n');
         foreach (var fault in (string[])["host", "daemon", "all", "link", "planned", "preempt"])
         {

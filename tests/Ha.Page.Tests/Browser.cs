@@ -22,12 +22,9 @@ public sealed class Browser : IAsyncLifetime
     private IPlaywright? _driver;
     private IBrowser? _browser;
 
-    /// <summary>Why no browser can be driven here; null where one can.</summary>
-    public static string? WhyNot => s_program is null ? "there is no chromium on the PATH: apt-get install chromium" : null;
-
     public async Task InitializeAsync()
     {
-        if (WhyNot is null)
+        if (s_program is not null)
         {
             _driver = await Playwright.CreateAsync();
             _browser = await _driver.Chromium.LaunchAsync(new BrowserTypeLaunchOptions

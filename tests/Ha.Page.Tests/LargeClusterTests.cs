@@ -13,7 +13,7 @@ public sealed class LargeClusterTests(Browser browser)
     private const int Nodes = 32;
     private const int Resources = 1000;
 
-    [BrowserFact]
+    [Fact, Requires(Need.Chromium)]
     public async Task One_change_among_a_thousand_resources_costs_a_moment()
     {
         await using var open = await OpenPage.Of(

@@ -24,7 +24,7 @@ public sealed class ScreenTests(Browser browser)
         groups { www { members = [vip, nginx] } }
         """;
 
-    [BrowserTheory]
+    [Theory, Requires(Need.Chromium)]
     [InlineData(360, false)]
     [InlineData(800, false)]
     [InlineData(1400, true)]
@@ -60,7 +60,7 @@ public sealed class ScreenTests(Browser browser)
         await Expect(page.Locator("[data-id=mail] .name")).ToBeFocusedAsync();
     }
 
-    [BrowserFact]
+    [Fact, Requires(Need.Chromium)]
     public async Task What_changes_in_the_cluster_changes_on_the_page()
     {
         var cluster = await PaperCluster.Start(Configuration);
@@ -87,7 +87,7 @@ public sealed class ScreenTests(Browser browser)
         Assert.True(await page.EvaluateAsync<bool>("window.isTheSame"));
     }
 
-    [BrowserTheory]
+    [Theory, Requires(Need.Chromium)]
     [InlineData(360, false)]
     [InlineData(800, true)]
     [InlineData(1400, false)]
@@ -124,7 +124,7 @@ public sealed class ScreenTests(Browser browser)
         Assert.NotEqual(before, cluster.View.Cib);
     }
 
-    [BrowserTheory]
+    [Theory, Requires(Need.Chromium)]
     [InlineData(360, true)]
     [InlineData(1400, false)]
     public async Task A_change_is_tried_before_it_is_made(int width, bool isDark)
@@ -150,7 +150,7 @@ public sealed class ScreenTests(Browser browser)
         await Expect(page.Locator("[data-id=mail]")).Not.ToHaveAttributeAsync("data-where", at!);
     }
 
-    [BrowserFact]
+    [Fact, Requires(Need.Chromium)]
     public async Task A_cluster_file_is_edited_tried_and_applied()
     {
         var cluster = await PaperCluster.Start(Configuration);
@@ -176,7 +176,7 @@ public sealed class ScreenTests(Browser browser)
         Assert.NotNull(await PlaceOf(cluster, "db"));
     }
 
-    [BrowserFact]
+    [Fact, Requires(Need.Chromium)]
     public async Task Over_the_network_a_token_opens_the_page()
     {
         await using var cluster = await PaperCluster.Start(Configuration);
@@ -204,7 +204,7 @@ public sealed class ScreenTests(Browser browser)
         await page.Context.CloseAsync();
     }
 
-    [BrowserFact]
+    [Fact, Requires(Need.Chromium)]
     public async Task The_cluster_is_rehearsed()
     {
         var cluster = await PaperCluster.Start(Configuration);

@@ -21,10 +21,7 @@ internal sealed class ServedPage : IAsyncDisposable
 
     public static async Task<ServedPage> Of(PaperCluster cluster, AccessLog log)
     {
-        using var free = new TcpListener(IPAddress.Loopback, 0);
-        free.Start();
-        var place = (IPEndPoint)free.LocalEndpoint;
-        free.Stop();
+        var place = new IPEndPoint(IPAddress.Loopback, TestPorts.Next());
         var settings = new NodeSettings { StateFolder = cluster.Folder, Page = new PageSettings { Listen = place } };
         var said = new TaskCompletionSource<(bool IsTrouble, string Text)>(
             TaskCreationOptions.RunContinuationsAsynchronously);

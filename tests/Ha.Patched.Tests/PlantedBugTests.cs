@@ -11,6 +11,13 @@ public sealed class PlantedBugTests(ITestOutputHelper output) : IDisposable
 {
     private const int Seeds = 2000;
 
+    /// <summary>All but the two that need a special scenario, and have their own tests below.</summary>
+    public static TheoryData<PlantedBug> BugsOfOrdinarySeeds =>
+    [
+        .. Enum.GetValues<PlantedBug>()
+            .Except([PlantedBug.None, PlantedBug.LeavesAfterFailedStop, PlantedBug.WatchdogNotAwaited]),
+    ];
+
     [Theory]
     [InlineData(PlantedBug.AcknowledgeOnSelfDelivery)]
     [InlineData(PlantedBug.StartBeforeFencing)]
@@ -48,6 +55,10 @@ public sealed class PlantedBugTests(ITestOutputHelper output) : IDisposable
             return run.Count >= 3 && run.Run().Problem is ['S', '1' or '5', ':', ..];
         });
     }
+
+    [Theory, Trait("Tier", "full/sim")]
+    [MemberData(nameof(BugsOfOrdinarySeeds))]
+    public void Every_planted_bug_is_found(PlantedBug bug) => Assert.NotNull(PlantedBugTable.Find(bug, Seeds));
 
     public void Dispose() => PlantedBugs.Active = PlantedBug.None;
 }

@@ -9,6 +9,7 @@ namespace Ha.Simulation.Tests;
 /// not
 /// a sample. The right one has no error; each wrong one has.</summary>
 [Collection("one world at a time")]
+[Requires(Need.Spin), Trait("Tier", "full/model")]
 public sealed partial class CommitModelTests(ITestOutputHelper output) : IDisposable
 {
     private const long FewestStates = 2_000_000;
@@ -19,11 +20,6 @@ public sealed partial class CommitModelTests(ITestOutputHelper output) : IDispos
     [Fact]
     public void The_right_protocol_loses_no_acknowledged_change_in_any_state()
     {
-        if (!IsInstalled())
-        {
-            return;
-        }
-
         var (errors, states) = Check("-DK=2 -DL=2 -DCRASHES=2");
         output.WriteLine($"{states} states");
         Assert.Equal(0, errors);
@@ -37,27 +33,10 @@ public sealed partial class CommitModelTests(ITestOutputHelper output) : IDispos
     [InlineData("-DK=3 -DL=1 -DCRASHES=1 -DNOGATE")]
     [InlineData("-DK=3 -DL=1 -DCRASHES=1 -DFENCEDVOTE")]
     [InlineData("-DK=2 -DL=2 -DCRASHES=1 -DNOSTOP")]
-    public void A_wrong_protocol_has_an_error(string variant)
-    {
-        if (IsInstalled())
-        {
-            Assert.True(Check(variant).Errors > 0, $"{variant}: no error found");
-        }
-    }
+    public void A_wrong_protocol_has_an_error(string variant) =>
+        Assert.True(Check(variant).Errors > 0, $"{variant}: no error found");
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
-
-    private bool IsInstalled()
-    {
-        var missing = new[] { "spin", "gcc" }.FirstOrDefault(name => !(Environment.GetEnvironmentVariable("PATH") ?? "")
-            .Split(':').Any(folder => File.Exists(Path.Combine(folder, name))));
-        if (missing is not null)
-        {
-            Console.WriteLine($"NOT RUN: the model of the commit protocol needs {missing}; deploy/need spin gcc installs it");
-        }
-
-        return missing is null;
-    }
 
     private (long Errors, long States) Check(string variant)
     {

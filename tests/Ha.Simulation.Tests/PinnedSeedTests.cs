@@ -4,6 +4,7 @@ namespace Ha.Simulation.Tests;
 
 /// <summary>Seeds that found something once.</summary>
 [Collection("one world at a time")]
+[Trait("Tier", "unit")]
 public sealed class PinnedSeedTests
 {
     [Theory]

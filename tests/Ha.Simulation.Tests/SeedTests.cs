@@ -6,11 +6,11 @@ namespace Ha.Simulation.Tests;
 [Collection("one world at a time")]
 public sealed class SeedTests
 {
+    private const int GateLongSeeds = 60;
+    private const int GateBriefSeeds = 1_000;
     private const int LongSeeds = 600;
-    private const int Seeds = 10_000;
-
-    // A slow machine shall come to the end of its tests, too, and says how far it came.
-    private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(8);
+    private const int BriefSeeds = 9_400;
+    private const int FreshSeeds = 500;
 
     [Fact]
     public void A_quiet_cluster_runs_everything_once()
@@ -22,23 +22,21 @@ public sealed class SeedTests
     [Fact]
     public void Whatever_breaks_nothing_runs_twice_nothing_acknowledged_is_lost_and_all_is_well_in_the_end()
     {
-        var explained = "";
-        void Explain(SeedRun run) => explained += ScheduleShrinker.Shrink(run).Explain();
-        using var limit = new CancellationTokenSource(s_limit);
-        var batch = SeedBatch.Run(0, LongSeeds, onProblem: Explain);
-        if (batch.Problems.IsEmpty)
-        {
-            batch = batch.And(SeedBatch.Run(
-                FaultSchedule.FirstBriefSeed, Seeds - LongSeeds, onProblem: Explain, cancel: limit.Token));
-        }
-
-        Console.WriteLine($"RAN: {batch}");
-        Assert.True(batch.Problems.IsEmpty, explained);
-        if (batch.Seeds < Seeds)
-        {
-            Console.WriteLine($"NOT RUN: {Seeds - batch.Seeds} of {Seeds} seeds: {s_limit.TotalMinutes} minutes were over");
-        }
+        AssertNoProblem(0, GateLongSeeds);
+        AssertNoProblem(FaultSchedule.FirstBriefSeed, GateBriefSeeds);
     }
+
+    [Fact, Trait("Tier", "full/sim")]
+    public void The_rest_of_the_10000_seeds_break_no_invariant()
+    {
+        AssertNoProblem(GateLongSeeds, LongSeeds - GateLongSeeds);
+        AssertNoProblem(FaultSchedule.FirstBriefSeed + GateBriefSeeds, BriefSeeds - GateBriefSeeds);
+    }
+
+    // ./test derives the first seed from the commit's hash: each commit tries new seeds, and a failure repeats.
+    [Fact, Trait("Tier", "full/sim")]
+    public void Seeds_chosen_by_the_commit_break_no_invariant() => AssertNoProblem(
+        int.Parse(Environment.GetEnvironmentVariable("HA_TEST_FIRST_SEED") ?? "1000000", null), FreshSeeds);
 
     [Theory]
     [InlineData(3)]
@@ -57,6 +55,15 @@ public sealed class SeedTests
             .WithExecutionMode(ParallelExecutionMode.ForceParallelism).Select(TraceOf).ToList();
         descending.Reverse();
         Assert.Equal(ascending, descending);
+    }
+
+    private static void AssertNoProblem(int first, int count)
+    {
+        var explained = "";
+        var batch = SeedBatch.Run(first, count, onProblem: run => explained += ScheduleShrinker.Shrink(run).Explain());
+        Console.WriteLine($"RAN: from seed {first}: {batch}");
+        Assert.True(batch.Problems.IsEmpty, explained);
+        Assert.Equal(count, batch.Seeds);
     }
 
     private static string TraceOf(int seed)

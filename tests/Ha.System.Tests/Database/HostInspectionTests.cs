@@ -39,7 +39,7 @@ public sealed class HostInspectionTests
     public void The_version_of_a_program_is_read(string said, string major) =>
         Assert.Equal(major, HostInspection.MajorOf(said));
 
-    [ServerFact]
+    [Fact, Requires(Need.Postgres)]
     public async Task A_data_folder_that_cannot_be_used_is_found()
     {
         var folder = Directory.CreateTempSubdirectory("ha-host").FullName;
@@ -79,10 +79,10 @@ public sealed class HostInspectionTests
         }
     }
 
-    [ServerFact]
+    [Fact, Requires(Need.Postgres)]
     public async Task Who_is_not_let_in_or_has_other_data_is_told_by_the_check_and_by_the_agent()
     {
-        using var farm = await ServerFarm.Make(54781, ["n1", "n2"], ("replication_user", "rep"));
+        using var farm = await ServerFarm.Make(["n1", "n2"], ("replication_user", "rep"));
         await farm.Done("n1", "start");
         await farm.Done("n2", "start");
         await farm.Done("n1", "promote");
@@ -125,7 +125,7 @@ public sealed class HostInspectionTests
     }
 
     private static Task<string> Look(string data, string? programs = null) => Look(
-        [new("pgdata", data), new("port", "54789"), new("socket_folder", data), .. Programs(programs)], []);
+        [new("pgdata", data), new("port", $"{TestPorts.Next()}"), new("socket_folder", data), .. Programs(programs)], []);
 
     private static Task<string> Look(ServerFarm farm, string data) => Look(
         [

@@ -7,10 +7,10 @@ namespace Ha.Tests.Database;
 /// programs, and the cluster touches nothing of others.</summary>
 public sealed class OtherPeoplesFilesTests
 {
-    [ServerFact]
+    [Fact, Requires(Need.Postgres)]
     public async Task Links_in_the_data_folder_lead_root_nowhere()
     {
-        using var farm = await ServerFarm.Make(54731, ["n1"], ("synchronous", "off"), ("max_loss", "1"));
+        using var farm = await ServerFarm.Make(["n1"], ("synchronous", "off"), ("max_loss", "1"));
         var mine = Directory.CreateTempSubdirectory("ha-root").FullName;
         try
         {
@@ -36,10 +36,10 @@ public sealed class OtherPeoplesFilesTests
         }
     }
 
-    [ServerFact]
+    [Fact, Requires(Need.Postgres)]
     public async Task A_program_that_the_account_chose_runs_as_the_account()
     {
-        using var farm = await ServerFarm.Make(54732, ["n1"]);
+        using var farm = await ServerFarm.Make(["n1"]);
         var (bin, said) = ($"{farm.Folder}/chosen", $"{farm.Folder}/who");
         await ServerFarm.As("/bin/mkdir", bin);
         await ServerFarm.As("/bin/sh", "-c", $"printf '#!/bin/sh\nid -un >> {said}\n' > {bin}/postgres; chmod 755 {bin}/postgres");
@@ -53,11 +53,11 @@ public sealed class OtherPeoplesFilesTests
         Assert.Equal("postgres\n", await File.ReadAllTextAsync(said));
     }
 
-    [ServerFact]
+    [Fact, Requires(Need.Postgres)]
     public async Task The_replication_password_is_in_no_command_line_and_no_log()
     {
         using var farm = await ServerFarm.Make(
-            54733, ["n1", "n2"], ("replication_user", "rep"), ("replication_password", "open:se'sa\\me"));
+            ["n1", "n2"], ("replication_user", "rep"), ("replication_password", "open:se'sa\\me"));
         farm.BinFolder = Path.Combine(farm.Folder, "bin");
         Directory.CreateDirectory(farm.BinFolder);
         foreach (var name in (string[])["pg_rewind", "pg_basebackup", "pg_ctl", "postgres"])
@@ -95,10 +95,10 @@ public sealed class OtherPeoplesFilesTests
         }
     }
 
-    [ServerFact]
+    [Fact, Requires(Need.Postgres)]
     public async Task Slots_of_others_stay_and_one_that_was_lost_is_made_anew()
     {
-        using var farm = await ServerFarm.Make(54734, ["n1", "n2"]);
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
         farm.Set("n1", "wal_level = logical", "min_wal_size = 32MB", "max_wal_size = 32MB");
         await farm.Done("n1", "start");
         await farm.Done("n2", "start");
@@ -136,7 +136,7 @@ public sealed class OtherPeoplesFilesTests
     private static ValueMap<string> Parameters(
         ServerFarm farm, params (string Name, string Value)[] more) => ValueMap<string>.Of(
     [
-        new("pgdata", farm.DataOf("n1")), new("port", "54739"), new("socket_folder", farm.Folder),
+        new("pgdata", farm.DataOf("n1")), new("port", $"{TestPorts.Next()}"), new("socket_folder", farm.Folder),
         .. more.Select(pair => new KeyValuePair<string, string>(pair.Name, pair.Value)),
     ]);
 }

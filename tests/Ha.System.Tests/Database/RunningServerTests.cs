@@ -8,10 +8,10 @@ namespace Ha.Tests.Database;
 /// end.</summary>
 public sealed class RunningServerTests
 {
-    [ServerFact]
+    [Fact, Requires(Need.Postgres)]
     public async Task A_server_is_found_through_a_link_and_without_its_lock_file()
     {
-        using var farm = await ServerFarm.Make(54741, ["n1"], ("synchronous", "off"), ("max_loss", "1"));
+        using var farm = await ServerFarm.Make(["n1"], ("synchronous", "off"), ("max_loss", "1"));
         var data = farm.DataOf("n1");
         Directory.Move(data, data + "-disk");
         Directory.CreateSymbolicLink(data, data + "-disk");
@@ -28,7 +28,7 @@ public sealed class RunningServerTests
         Assert.Equal(7, (await farm.Order("n1", "monitor")).Code);
     }
 
-    [ServerFact]
+    [Fact, Requires(Need.Postgres)]
     public async Task A_server_that_was_started_by_its_old_name_is_found()
     {
         var folder = Directory.CreateTempSubdirectory("ha-old-name").FullName;
@@ -51,10 +51,10 @@ public sealed class RunningServerTests
         }
     }
 
-    [ServerFact]
+    [Fact, Requires(Need.Postgres)]
     public async Task A_busy_server_has_its_time_to_end()
     {
-        using var farm = await ServerFarm.Make(54742, ["n1"], ("synchronous", "off"), ("max_loss", "1"));
+        using var farm = await ServerFarm.Make(["n1"], ("synchronous", "off"), ("max_loss", "1"));
         farm.Timeout = TimeSpan.FromSeconds(12);
         await farm.Done("n1", "start");
         await farm.Done("n1", "promote");
@@ -72,10 +72,10 @@ public sealed class RunningServerTests
         Assert.Contains("shut down", (await ServerFarm.As($"{ServerFarm.Programs}/pg_controldata", farm.DataOf("n1"))).Split('\n')[3], StringComparison.Ordinal);
     }
 
-    [ServerFact]
+    [Fact, Requires(Need.Postgres)]
     public async Task A_standby_that_replays_late_is_left_in_peace()
     {
-        using var farm = await ServerFarm.Make(54743, ["n1", "n2"]);
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
         await farm.Done("n1", "start");
         await farm.Done("n2", "start");
         await farm.Done("n1", "promote");
@@ -94,10 +94,10 @@ public sealed class RunningServerTests
         Assert.Equal(2, farm.Log.Split("takes a fresh copy").Length);
     }
 
-    [ServerFact]
+    [Fact, Requires(Need.Postgres)]
     public async Task A_commit_waits_for_standbys_whatever_the_configuration_says()
     {
-        using var farm = await ServerFarm.Make(54744, ["n1", "n2"]);
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
         farm.Set("n1", "synchronous_commit = local");
         farm.Set("n2", "synchronous_commit = remote_apply");
         await farm.Done("n1", "start");

@@ -7,7 +7,7 @@ namespace Ha.Tests.Database;
 /// <summary>Connections of this process on the loopback interface.</summary>
 public sealed class ServerConnectionsTests
 {
-    [AsRoot]
+    [Fact, Requires(Need.Root)]
     public async Task Only_those_of_one_process_to_one_peer_are_cut()
     {
         using TcpListener primary = new(IPAddress.Loopback, 0), other = new(IPAddress.Loopback, 0);
@@ -23,10 +23,5 @@ public sealed class ServerConnectionsTests
         Assert.Equal(1, ServerConnections.Cut(Environment.ProcessId, peer));
         Assert.Throws<SocketException>(() => cut.Client.Send([1]));
         Assert.Equal(1, kept.Client.Send([1]));
-    }
-
-    private sealed class AsRootAttribute : FactAttribute
-    {
-        public AsRootAttribute() => Skip = Environment.IsPrivilegedProcess ? null : "root alone may end connections";
     }
 }

@@ -51,11 +51,6 @@ internal sealed class ServerFarm : IDisposable
         }
     }
 
-    /// <summary>Why no real servers can be run here; null where they can.</summary>
-    public static string? WhyNot =>
-        Environment.IsPrivilegedProcess && File.Exists($"{Programs}/initdb") && File.Exists("/usr/bin/setpriv") ? null
-            : "real servers need root and the package postgresql-15";
-
     /// <summary>Folders of server programs by major version: Debian's, and those in HA_TEST_POSTGRES, a folder with
     /// N/bin or N/native/bin of other versions.</summary>
     public static SortedDictionary<int, string> Versions
@@ -78,12 +73,13 @@ internal sealed class ServerFarm : IDisposable
     }
 
     /// <summary>A farm: the first node has data, the others will be cloned.</summary>
-    public static async Task<ServerFarm> Make(int port, string[] nodes, params (string Name, string Value)[] parameters)
+    public static async Task<ServerFarm> Make(string[] nodes, params (string Name, string Value)[] parameters)
     {
         var folder = Directory.CreateTempSubdirectory("ha-farm").FullName;
         File.SetUnixFileMode(folder, (UnixFileMode)0b111_101_101);
         await Say("/bin/chown", User, folder);
-        var farm = new ServerFarm(folder, port, nodes, parameters.ToDictionary(pair => pair.Name, pair => pair.Value));
+        var farm = new ServerFarm(
+            folder, TestPorts.Next(), nodes, parameters.ToDictionary(pair => pair.Name, pair => pair.Value));
         var data = farm.DataOf(nodes[0]);
         await MakeData(data);
         await File.AppendAllTextAsync(Path.Combine(data, "pg_hba.conf"), "host all all 127.0.0.0/8 trust\nhost replication all 127.0.0.0/8 trust\n");
@@ -99,9 +95,9 @@ internal sealed class ServerFarm : IDisposable
 
     /// <summary>A farm of another version, of which only the server itself is here: each node has the same
     /// data.</summary>
-    public static async Task<ServerFarm> MakeOf(int major, int port, string[] nodes)
+    public static async Task<ServerFarm> MakeOf(int major, string[] nodes)
     {
-        var farm = await Make(port, nodes);
+        var farm = await Make(nodes);
         farm.BinFolder = Path.Combine(farm.Folder, "bin");
         Directory.CreateDirectory(farm.BinFolder);
         foreach (var name in (string[])["pg_rewind", "pg_basebackup", "initdb", "pg_ctl", "postgres"])
@@ -202,27 +198,23 @@ internal sealed class ServerFarm : IDisposable
         return Convert.ToString(await command.ExecuteScalarAsync(), CultureInfo.InvariantCulture) ?? "";
     }
 
-    /// <summary>Waits for a state of the farm, at most half a minute.</summary>
-    public async Task Until(string what, Func<Task<bool>> holds)
+    /// <summary>Waits for a state. A server that refuses a connection or a query has not reached it yet.</summary>
+    public Task Until(string what, Func<Task<bool>> holds)
     {
-        var began = Stopwatch.GetTimestamp();
-        while (true)
+        var last = "";
+        return Eventually.TrueAsync(Holds, what, () => $"{last}\n{Log}");
+
+        async Task<bool> Holds()
         {
             try
             {
-                if (await holds())
-                {
-                    return;
-                }
+                return await holds();
             }
-            catch (NpgsqlException)
+            catch (NpgsqlException e)
             {
-                // Not yet.
+                last = e.Message;
+                return false;
             }
-
-            Assert.True(Stopwatch.GetElapsedTime(began) < TimeSpan.FromSeconds(30), $"waited for {what}\n{Log}");
-            await Task.Yield();
-            await Cluster.Of("n1").NextChange(default).WaitAsync(TimeSpan.FromMilliseconds(20)).ContinueWith(_ => { }, TaskScheduler.Default);
         }
     }
 

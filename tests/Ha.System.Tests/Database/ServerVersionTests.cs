@@ -9,11 +9,11 @@ public sealed class ServerVersionTests
 {
     public static TheoryData<int> Here => [.. ServerFarm.Versions.Keys];
 
-    [ServerVersions]
+    [Theory, Requires(Need.Postgres)]
     [MemberData(nameof(Here))]
     public async Task A_pair_of_each_version_follows_and_changes_places(int major)
     {
-        using var farm = await ServerFarm.MakeOf(major, 54700 + major, ["n1", "n2"]);
+        using var farm = await ServerFarm.MakeOf(major, ["n1", "n2"]);
         var statistics = Path.Combine(farm.Folder, "run-n1", "statistics");
         if (ServerVersions.HasStatsFolder(major))
         {
@@ -41,7 +41,7 @@ public sealed class ServerVersionTests
     }
 
     // Programs that tell how they were called stand for those of the version: what matters is what each is asked to do.
-    [ServerVersions]
+    [Theory, Requires(Need.Postgres)]
     [InlineData(13, true, "postgres --single, pg_rewind --no-ensure-shutdown")]
     [InlineData(14, true, "postgres --single, pg_rewind --no-ensure-shutdown")]
     [InlineData(15, false, "pg_rewind --config-file=CONFIG")]

@@ -10,8 +10,6 @@ namespace Ha.Tests.Engine;
 /// <summary>Real engines on loopback addresses, each with two networks, and what they tell.</summary>
 internal sealed class LinkedNodes : IDisposable
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(30);
-
     private readonly object _gate = new();
     private readonly Dictionary<uint, EmbeddedLink> _links = [];
     private readonly Dictionary<uint, List<LinkEvent>> _told = [];
@@ -20,7 +18,7 @@ internal sealed class LinkedNodes : IDisposable
 
     public LinkedNodes(int count)
     {
-        Port = FreePort();
+        Port = TestPorts.Next();
         _nodes = Enumerable.Range(1, count).Select(number => new EngineNode(
             (uint)number, $"n{number}", 1,
             [IPAddress.Parse($"127.7.1.{number}"), IPAddress.Parse($"127.7.2.{number}")])).ToValueList();
@@ -80,19 +78,9 @@ internal sealed class LinkedNodes : IDisposable
         [.. _told[node].OfType<LinkEvent.Delivered>().Select(message => message.Message.ToArray())];
 
     /// <summary>Waits for what the engines tell, not for time.</summary>
-    public void Wait(Func<bool> isReached, string what)
-    {
-        var end = TimeProvider.System.GetTimestamp();
-        lock (_gate)
-        {
-            while (!isReached())
-            {
-                var left = s_limit - TimeProvider.System.GetElapsedTime(end);
-                Assert.True(left > TimeSpan.Zero, $"{what}: {string.Join("; ", _told.Select(told => $"{told.Key}: {told.Value.LastOrDefault()}"))}; {string.Join("; ", Troubles)}");
-                Monitor.Wait(_gate, TimeSpan.FromMilliseconds(20));
-            }
-        }
-    }
+    public void Wait(Func<bool> isReached, string what) => Eventually.True(
+        () => Read(isReached), what,
+        () => Read(() => $"{string.Join("; ", _told.Select(told => $"{told.Key}: {told.Value.LastOrDefault()}"))}; {string.Join("; ", Troubles)}"));
 
     public T Read<T>(Func<T> read)
     {
@@ -103,13 +91,6 @@ internal sealed class LinkedNodes : IDisposable
     }
 
     public void Dispose() => _links.Values.ToList().ForEach(link => link.Dispose());
-
-    private static int FreePort()
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return ((IPEndPoint)socket.LocalEndPoint!).Port;
-    }
 
     private void Change(Action change)
     {

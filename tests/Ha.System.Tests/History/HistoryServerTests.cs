@@ -18,7 +18,7 @@ public sealed class HistoryServerTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [ServerTheory]
+    [Theory, Requires(Need.Postgres, Need.Mariadb)]
     [InlineData("postgresql")]
     [InlineData("mariadb")]
     public async Task It_keeps_what_happened_while_it_is_there_and_the_node_keeps_it_while_it_is_not(string kind)
@@ -45,7 +45,7 @@ public sealed class HistoryServerTests : IDisposable
         using (var away = Keep(server, "n1"))
         {
             away.Happened();
-            SpinWait.SpinUntil(() => Told() == 1, TimeSpan.FromMinutes(1));
+            Eventually.True(() => Told() == 1);
             Assert.StartsWith("the history cannot be written: ", _news[0], StringComparison.Ordinal);
             Assert.DoesNotContain("hunter2", string.Join(' ', _news), StringComparison.Ordinal);
             var answer = await away.Read("events", new HistoryQuery { Max = 9 }, CancellationToken.None);
@@ -117,26 +117,24 @@ public sealed class HistoryServerTests : IDisposable
     }
 
     // Asks until the answer is the expected one, and nothing waits beside the database.
-    private async Task Until(HistoryKeeper keeper, string expected, bool isKept)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        var found = "";
-        do
+    private Task Until(HistoryKeeper keeper, string expected, bool isKept) => Eventually.EqualAsync(
+        expected,
+        async () =>
         {
-            Assert.False(limit.IsCancellationRequested, $"it is '{found}', not '{expected}'; {string.Join("; ", _news)}");
+            using var limit = new CancellationTokenSource(Eventually.Limit);
             var answer = await keeper.Read("events", new HistoryQuery { Max = 100 }, limit.Token);
-            found = string.Join(' ', answer.Items.Select(item => item.Number)) + answer.Trouble;
-        }
-        while (found != expected || (isKept && Directory.EnumerateFiles(_folder, "history.db.*", SearchOption.AllDirectories)
-            .Any(file => file.EndsWith(".new", StringComparison.Ordinal) || file.EndsWith(".taken", StringComparison.Ordinal))));
-    }
+            var isSpooled = isKept && Directory.EnumerateFiles(_folder, "history.db.*", SearchOption.AllDirectories)
+                .Any(file => file.EndsWith(".new", StringComparison.Ordinal) || file.EndsWith(".taken", StringComparison.Ordinal));
+            return string.Join(' ', answer.Items.Select(item => item.Number)) + answer.Trouble + (isSpooled ? " (not yet written)" : "");
+        },
+        () => string.Join("; ", _news));
 
     /// <summary>A server of the machine's own packages, on a port and in a folder of its own.</summary>
     private sealed class TestServer : IDisposable
     {
         private readonly string _folder;
         private readonly bool _isPostgres;
-        private readonly int _port = FreePort();
+        private readonly int _port = TestPorts.Next();
         private Process? _process;
 
         public TestServer(string kind, string folder)
@@ -165,12 +163,6 @@ public sealed class HistoryServerTests : IDisposable
                 : ["CREATE DATABASE ha", "CREATE USER ha@'127.0.0.1' IDENTIFIED BY 'hunter2'", "GRANT ALL ON ha.* TO ha@'127.0.0.1'"]);
         }
 
-        public static string? WhyNot =>
-            Environment.UserName != "root" ? "the servers are started as users of their own: run as root"
-            : !File.Exists(Postgres("initdb")) ? "PostgreSQL is not installed: deploy/need postgresql-15"
-            : !File.Exists("/usr/sbin/mariadbd") ? "MariaDB is not installed: deploy/need mariadb-server"
-            : null;
-
         public Uri Address { get; }
 
         private string Data => Path.Combine(_folder, "data");
@@ -190,7 +182,7 @@ public sealed class HistoryServerTests : IDisposable
             _process.ErrorDataReceived += static (_, _) => { };
             _process.BeginErrorReadLine();
             _process.BeginOutputReadLine();
-            Assert.True(SpinWait.SpinUntil(IsThere, TimeSpan.FromMinutes(1)), "the server does not start");
+            Eventually.True(IsThere, "the server to start");
         }
 
         public void Stop()
@@ -203,13 +195,6 @@ public sealed class HistoryServerTests : IDisposable
         public void Dispose() => Stop();
 
         private static string Postgres(string program) => $"/usr/lib/postgresql/15/bin/{program}";
-
-        private static int FreePort()
-        {
-            using var listener = new TcpListener(IPAddress.Loopback, 0);
-            listener.Start();
-            return ((IPEndPoint)listener.LocalEndpoint).Port;
-        }
 
         private bool IsThere()
         {
@@ -260,12 +245,5 @@ public sealed class HistoryServerTests : IDisposable
                 Assert.True(time < 50, $"{string.Join(' ', words)}: {output}{error.Result}");
             }
         }
-    }
-
-    /// <summary>Skipped where the servers are not installed, and says so.</summary>
-    [AttributeUsage(AttributeTargets.Method)]
-    private sealed class ServerTheoryAttribute : TheoryAttribute
-    {
-        public ServerTheoryAttribute() => Skip = TestServer.WhyNot;
     }
 }

@@ -27,8 +27,8 @@ public sealed class TimedLookTests : IDisposable
         Assert.Equal("another place", other);
         RegularFileTests.EndPipe(Silent);
         var text = "";
-        Assert.True(SpinWait.SpinUntil(
-            () => TimedLook.Try(Silent, () => "it is back", out text), TimeSpan.FromMinutes(1)));
+        Eventually.True(
+            () => TimedLook.Try(Silent, () => "it is back", out text));
         Assert.Equal("it is back", text);
     }
 

@@ -5,10 +5,10 @@ namespace Ha.Tests.Mariadb;
 /// <summary>The agent with real servers: what it must never lose, and how an old primary comes back.</summary>
 public sealed class MariadbAgentTests
 {
-    [MariadbFact]
+    [Fact, Requires(Need.Mariadb)]
     public async Task No_commit_that_is_in_the_way_of_the_first_copy_is_acknowledged()
     {
-        using var farm = await MariadbFarm.Make(54762, "n1", "n2");
+        using var farm = await MariadbFarm.Make("n1", "n2");
         await farm.Done("n1", "start");
         await farm.Until("n1 to answer", async () => await farm.Rule("n1", "select 1") == "1");
         await farm.Rule("n1", "create user app; grant all on d.* to app; create database d; create table d.t (i int primary key)");
@@ -33,10 +33,10 @@ public sealed class MariadbAgentTests
         await farm.Until("the row on n2", async () => await farm.Ask("n2", "select max(i) from d.t") == "9");
     }
 
-    [MariadbFact]
+    [Fact, Requires(Need.Mariadb)]
     public async Task A_cluster_is_made_fails_over_and_takes_its_old_primary_back()
     {
-        using var farm = await MariadbFarm.Make(54760, "n1", "n2", "n3");
+        using var farm = await MariadbFarm.Make("n1", "n2", "n3");
         foreach (var node in (string[])["n1", "n2", "n3"])
         {
             await farm.Done(node, "start");
@@ -73,11 +73,11 @@ public sealed class MariadbAgentTests
         Assert.Equal(3, farm.Log.Split("takes a fresh copy").Length);
     }
 
-    [MariadbFact]
+    [Fact, Requires(Need.Mariadb)]
     public async Task An_old_primary_that_cannot_cut_its_log_is_copied_anew()
     {
         const string threads = "select count(*) from information_schema.processlist where ";
-        using var farm = await MariadbFarm.Make(54768, "n1", "n2");
+        using var farm = await MariadbFarm.Make("n1", "n2");
         await farm.Done("n1", "start");
         await farm.Done("n2", "start");
         await farm.Done("n1", "promote");
@@ -104,10 +104,10 @@ public sealed class MariadbAgentTests
         Assert.True(farm.Log.Contains("cannot take back what it never acknowledged", StringComparison.Ordinal), farm.Log);
     }
 
-    [MariadbFact]
+    [Fact, Requires(Need.Mariadb)]
     public async Task What_a_replica_acknowledged_and_lost_with_its_server_is_not_forgotten()
     {
-        using var farm = await MariadbFarm.Make(54764, "n1", "n2");
+        using var farm = await MariadbFarm.Make("n1", "n2");
         await farm.Done("n1", "start");
         await farm.Done("n2", "start");
         await farm.Done("n1", "promote");

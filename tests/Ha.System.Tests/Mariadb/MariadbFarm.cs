@@ -26,11 +26,6 @@ internal sealed class MariadbFarm : IDisposable
 
     public MemoryCluster Cluster { get; }
 
-    /// <summary>Why no real servers can be run here; null where they can.</summary>
-    public static string? WhyNot => Environment.IsPrivilegedProcess && File.Exists("/usr/sbin/mariadbd")
-        && File.Exists("/usr/bin/mariadb-backup") && File.Exists("/usr/bin/setpriv") ? null
-            : "real servers need root and the packages mariadb-server and mariadb-backup";
-
     public SyncRecord? Record => SyncRecord.TryParse(Cluster.Option("mariadb-record-db"), out var record) ? record : null;
 
     public string Log
@@ -45,12 +40,12 @@ internal sealed class MariadbFarm : IDisposable
     }
 
     /// <summary>A farm: the first node has data as a package makes it, the others have none, and are copied.</summary>
-    public static Task<MariadbFarm> Make(int port, params string[] nodes) => Make(null, port, nodes);
+    public static Task<MariadbFarm> Make(params string[] nodes) => MakeOf(null, nodes);
 
     /// <summary>The same with this program of MySQL; null for MariaDB.</summary>
-    public static async Task<MariadbFarm> Make(string? mysql, int port, params string[] nodes)
+    public static async Task<MariadbFarm> MakeOf(string? mysql, params string[] nodes)
     {
-        var farm = new MariadbFarm(mysql, port, nodes);
+        var farm = new MariadbFarm(mysql, TestPorts.Next(), nodes);
         File.SetUnixFileMode(farm._folder, (UnixFileMode)0b111_101_101);
         await Say("/bin/chown", User, farm._folder);
         foreach (var node in nodes)
@@ -163,41 +158,29 @@ internal sealed class MariadbFarm : IDisposable
         MariadbSettings.Read(ValueMap<string>.Of([new("socket", Path.Combine(_folder, node + ".sock"))])).Settings!,
         ServerAccount.Find(User).Account!);
 
-    /// <summary>Waits for a state of the farm, at most half a minute; MySQL's copies may take two.</summary>
-    public async Task Until(string what, Func<Task<bool>> holds)
+    /// <summary>Waits for a state. A server that refuses a connection or a query has not reached it yet.</summary>
+    public Task Until(string what, Func<Task<bool>> holds)
     {
-        var (began, last) = (Stopwatch.GetTimestamp(), "");
-        while (true)
+        var last = "";
+        return Eventually.TrueAsync(Holds, what, () => $"{last}\n{Record?.Text}\n{Log}");
+
+        async Task<bool> Holds()
         {
             try
             {
-                if (await holds())
-                {
-                    return;
-                }
+                return await holds();
             }
             catch (MySqlException e)
             {
                 last = e.Message;
+                return false;
             }
-
-            Assert.True(Stopwatch.GetElapsedTime(began) < TimeSpan.FromSeconds(_mysql is null ? 30 : 120), $"waited for {what}: {last}\n{Record?.Text}\n{Log}");
-            await Cluster.Of("n1").NextChange(default).WaitAsync(TimeSpan.FromMilliseconds(20)).ContinueWith(_ => { }, TaskScheduler.Default);
         }
     }
 
     /// <summary>Waits until a node has these rows.</summary>
-    public async Task Rows(string node, string rows)
-    {
-        var began = Stopwatch.GetTimestamp();
-        var seen = "";
-        while (seen != rows && Stopwatch.GetElapsedTime(began) < TimeSpan.FromSeconds(20))
-        {
-            seen = await Ask(node, "select group_concat(i order by i) from d.t");
-        }
-
-        Assert.True(seen == rows, $"{node} has the rows {seen}, not {rows}\n{Log}");
-    }
+    public Task Rows(string node, string rows) => Eventually.EqualAsync(
+        rows, () => Ask(node, "select group_concat(i order by i) from d.t"), () => $"on {node}\n{Log}");
 
     /// <summary>Waits until these nodes and no others count as having each row.</summary>
     public Task Voters(params string[] nodes) =>

@@ -10,10 +10,10 @@ public sealed class MysqlAgentTests
 
     private static readonly string? s_server = Environment.GetEnvironmentVariable("HA_TEST_MYSQL");
 
-    [MysqlFact]
+    [Fact, Requires(Need.Mysql), Trait("Tier", "full/databases")]
     public async Task A_cluster_is_made_drops_what_is_errant_and_fails_over_in_the_middle_of_a_transaction()
     {
-        using var farm = await MariadbFarm.Make(s_server, 54766, "n1", "n2");
+        using var farm = await MariadbFarm.MakeOf(s_server, "n1", "n2");
         await farm.Done("n1", "start");
         await farm.Until("n1 to answer", async () => await farm.Rule("n1", "select 1") == "1");
         await farm.Rule(
@@ -61,11 +61,5 @@ public sealed class MysqlAgentTests
         await farm.Done("n2", "promote");
         await farm.Rows("n2", "1,2,3,4,5");
         Assert.Equal(2, farm.Log.Split("cannot follow the primary").Length);
-    }
-
-    private sealed class MysqlFactAttribute : FactAttribute
-    {
-        public MysqlFactAttribute() => Skip = MariadbFarm.WhyNot
-            ?? (File.Exists(s_server) ? null : "Debian has no MySQL: HA_TEST_MYSQL names a mysqld of 8.0.26 to 8.4");
     }
 }

@@ -6,7 +6,7 @@ namespace Ha.Tests.Node;
 /// <summary>Who gets to the folder of the node's socket.</summary>
 public sealed class SocketFolderTests
 {
-    [GroupTheory]
+    [Theory, Requires(Need.Root, Need.HaclientGroup)]
     [InlineData("750", "haclient")]     // as systemd makes it for the unit
     [InlineData("", "haclient")]        // not there yet
     [InlineData("700", "root")]         // its owner's alone
@@ -25,14 +25,5 @@ public sealed class SocketFolderTests
             new ProcessStartInfo("/usr/bin/stat", ["-c", "%G", folder]) { RedirectStandardOutput = true })!;
         Assert.Equal(group, (await stat.StandardOutput.ReadToEndAsync()).Trim());
         place.Delete(recursive: true);
-    }
-
-    private sealed class GroupTheoryAttribute : TheoryAttribute
-    {
-        public GroupTheoryAttribute() =>
-            Skip = Environment.IsPrivilegedProcess && File.ReadLines("/etc/group").Any(line =>
-                line.StartsWith("haclient:", StringComparison.Ordinal))
-                ? null
-                : "only root can give a folder away, and only to a group that is there: haclient";
     }
 }

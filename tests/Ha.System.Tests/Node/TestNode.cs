@@ -10,7 +10,7 @@ using Ha.Resources.Groups;
 namespace Ha.Tests.Node;
 
 /// <summary>A node's interface on a real Unix socket, over a state that commits every change at once.</summary>
-internal sealed class TestNode : INodeGateway, IAsyncDisposable
+internal sealed class TestNode : INodeGateway, IListeningNode, IAsyncDisposable
 {
     public const string Configuration = """
         cluster { name = t }

@@ -3,10 +3,10 @@ namespace Ha.Tests.Redis;
 /// <summary>The agent with real servers: what it must never lose, and how an old primary comes back.</summary>
 public sealed class RedisAgentTests
 {
-    [RedisFact]
+    [Fact, Requires(Need.Redis)]
     public async Task A_cluster_fails_over_takes_its_old_primary_back_and_is_moved()
     {
-        using var farm = await RedisFarm.Make(54770, "n1", "n2", "n3");
+        using var farm = await RedisFarm.Make("n1", "n2", "n3");
         Assert.True(Directory.Exists("/run/redis"), farm.Log);
         Assert.Equal("OK 1", await farm.Ask("n1", "set a 1", "wait 1 2000"));
         Assert.Equal("READONLY", await farm.Ask("n2", "set a 2"));
@@ -33,10 +33,10 @@ public sealed class RedisAgentTests
         }
     }
 
-    [RedisFact]
+    [Fact, Requires(Need.Redis)]
     public async Task An_empty_server_in_the_place_of_the_primary_empties_nobody()
     {
-        using var farm = await RedisFarm.Make(54775, "n1", "n2", "n3");
+        using var farm = await RedisFarm.Make("n1", "n2", "n3");
         Assert.Equal("OK 2", await farm.Ask("n1", "set a 1", "wait 2 2000"));
         await farm.Kill("n1");
         await farm.StartStranger("n1");
@@ -51,10 +51,10 @@ public sealed class RedisAgentTests
         await farm.Answers("n3", "1 OK 1", "get a", "set b 1", "wait 1 2000");
     }
 
-    [RedisFact]
+    [Fact, Requires(Need.Redis)]
     public async Task Whoever_is_promoted_gets_what_another_has_more()
     {
-        using var farm = await RedisFarm.Make(54772, "n1", "n2", "n3");
+        using var farm = await RedisFarm.Make("n1", "n2", "n3");
         farm.Signal("n2", "STOP");
         Assert.Equal("OK 1", await farm.Ask("n1", "set a 1", "wait 1 2000"));
         farm.Signal("n1", "KILL");
@@ -65,10 +65,10 @@ public sealed class RedisAgentTests
         await farm.Answers("n3", "1 1", "get a", "get b");
     }
 
-    [RedisFact]
+    [Fact, Requires(Need.Redis)]
     public async Task A_lost_replica_is_done_without_and_comes_back()
     {
-        using var farm = await RedisFarm.Make(54773, "n1", "n2", "n3");
+        using var farm = await RedisFarm.Make("n1", "n2", "n3");
         await farm.Kill("n3");
         await farm.Voters("n2");
         Assert.Equal("OK 1", await farm.Ask("n1", "set a 1", "wait 1 2000"));
@@ -89,10 +89,10 @@ public sealed class RedisAgentTests
         await farm.Answers("n3", "1 1", "get a", "get b");
     }
 
-    [RedisFact]
+    [Fact, Requires(Need.Redis)]
     public async Task When_all_end_the_last_primary_goes_on_from_its_disk_and_no_other()
     {
-        using var farm = await RedisFarm.Make(54774, "n1", "n2");
+        using var farm = await RedisFarm.Make("n1", "n2");
         Assert.Equal("OK 1", await farm.Ask("n1", "set a 1", "wait 1 2000"));
         await farm.Done("n1", "demote");
         await farm.Done("n2", "stop");

@@ -27,10 +27,6 @@ internal sealed class RedisFarm : IDisposable
 
     public MemoryCluster Cluster { get; }
 
-    /// <summary>Why no real servers can be run here; null where they can.</summary>
-    public static string? WhyNot => Environment.IsPrivilegedProcess && File.Exists(Server) && File.Exists("/usr/bin/setpriv")
-        ? null : "real servers need root and the package redis-server";
-
     public SyncRecord? Record => SyncRecord.TryParse(Cluster.Option("redis-record-db"), out var record) ? record : null;
 
     public string Log
@@ -45,9 +41,9 @@ internal sealed class RedisFarm : IDisposable
     }
 
     /// <summary>A farm whose servers run, and whose first is primary: all others have what it has.</summary>
-    public static async Task<RedisFarm> Make(int port, params string[] nodes)
+    public static async Task<RedisFarm> Make(params string[] nodes)
     {
-        var farm = new RedisFarm(port, nodes);
+        var farm = new RedisFarm(TestPorts.Next(), nodes);
         File.SetUnixFileMode(farm._folder, (UnixFileMode)0b111_101_101);
         foreach (var node in nodes)
         {
@@ -163,26 +159,23 @@ internal sealed class RedisFarm : IDisposable
         }));
     }
 
-    /// <summary>Waits for a state of the farm, at most half a minute.</summary>
-    public async Task Until(string what, Func<Task<bool>> holds)
+    /// <summary>Waits for a state. A server that refuses a connection or a query has not reached it yet.</summary>
+    public Task Until(string what, Func<Task<bool>> holds)
     {
-        var (began, last) = (Stopwatch.GetTimestamp(), "");
-        while (true)
+        var last = "";
+        return Eventually.TrueAsync(Holds, what, () => $"{last}\n{Record?.Text}\n{Log}");
+
+        async Task<bool> Holds()
         {
             try
             {
-                if (await holds())
-                {
-                    return;
-                }
+                return await holds();
             }
             catch (Exception e) when (RedisScene.IsExpected(e))
             {
                 last = e.Message;
+                return false;
             }
-
-            Assert.True(Stopwatch.GetElapsedTime(began) < TimeSpan.FromSeconds(20), $"waited for {what}: {last}\n{Record?.Text}\n{Log}");
-            await Cluster.Of("n1").NextChange(default).WaitAsync(TimeSpan.FromMilliseconds(20)).ContinueWith(_ => { }, TaskScheduler.Default);
         }
     }
 

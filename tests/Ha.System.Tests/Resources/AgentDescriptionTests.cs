@@ -153,7 +153,7 @@ public sealed class AgentDescriptionTests : IDisposable
         Assert.StartsWith("absent", await Describe("systemd:other", systemd.Folder), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Requires(Need.ResourceAgents)]
     public async Task Every_agent_of_this_host_can_be_read()
     {
         var folder = "/usr/lib/ocf/resource.d/heartbeat";
@@ -169,10 +169,7 @@ public sealed class AgentDescriptionTests : IDisposable
             Assert.True(description is AgentDescription.Known, $"{name}: {description}");
         }
 
-        if (agents.Count == 0)
-        {
-            Console.WriteLine($"NOT RUN: {folder} is not there (package resource-agents)");
-        }
+        Assert.NotEmpty(agents);
     }
 
     private async Task<string> Describe(string agent, string? run = null)

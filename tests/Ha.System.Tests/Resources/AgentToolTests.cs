@@ -287,16 +287,9 @@ public sealed class AgentToolTests
         Assert.StartsWith("<?xml", text, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Requires(Need.ResourceAgents)]
     public async Task A_real_agent_sets_its_promotion_score_through_the_running_node()
     {
-        const string Agent = "/usr/lib/ocf/resource.d/heartbeat/Stateful";
-        if (!File.Exists(Agent))
-        {
-            Console.WriteLine($"NOT RUN: {Agent} is not there (package resource-agents)");
-            return;
-        }
-
         await using var node = await TestNode.Start();
         var tools = Path.Combine(node.Folder, "tools");
         Assert.Equal("", ToolLinks.Make(tools));

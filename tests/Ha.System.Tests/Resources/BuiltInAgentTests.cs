@@ -33,7 +33,7 @@ public sealed class BuiltInAgentTests : IDisposable
     public async Task Check_knows_its_parameters_and_what_it_says_of_a_file(string parameters, string expected) =>
         Assert.Contains(expected, await Check(parameters), StringComparison.Ordinal);
 
-    [RootFact]
+    [Fact, Requires(Need.Root)]
     public async Task Check_looks_at_the_host() => Assert.Contains(
         "there is no folder for /no/such/folder/marker", await Check("path = /no/such/folder/marker"), StringComparison.Ordinal);
 
@@ -113,9 +113,4 @@ public sealed class BuiltInAgentTests : IDisposable
         SourceTree.Files("src/Ha.Node", "*.cs"), path => File.ReadAllText(path) is var text
             && text.Contains("ClusterFileReader.Read", StringComparison.Ordinal)
             && !text.Contains("BuiltInAgents.FileChecks", StringComparison.Ordinal));
-
-    private sealed class RootFactAttribute : FactAttribute
-    {
-        public RootFactAttribute() => Skip = Environment.IsPrivilegedProcess ? null : "hosts are looked at by root alone";
-    }
 }

@@ -5,15 +5,9 @@ namespace Ha.Tests.Resources;
 /// <summary>What programs get from the process that starts them.</summary>
 public sealed class ChildProcessTests
 {
-    [Fact]
+    [Fact, Requires(Need.Root)]
     public void A_program_is_not_preferred_though_who_starts_it_is()
     {
-        if (!Environment.IsPrivilegedProcess)
-        {
-            Console.WriteLine("NOT RUN: only root may prefer a process");
-            return;
-        }
-
         var told = "";
         var preferred = new Thread(() =>
         {

@@ -87,15 +87,9 @@ public sealed class CibAdminTests
         }
     }
 
-    [Fact]
+    [Fact, Requires(Need.Cibadmin), Trait("Tier", "full/integration")]
     public void Pacemakers_own_cibadmin_does_the_same()
     {
-        if (!File.Exists(Installed))
-        {
-            Console.WriteLine($"NOT RUN: {Installed} is not there (package pacemaker-cli-utils)");
-            return;
-        }
-
         using var folder = new AgentFolder();
         var path = folder.File("cib.xml");
         foreach (var row in Lines)

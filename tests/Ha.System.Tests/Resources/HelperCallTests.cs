@@ -17,7 +17,7 @@ public sealed class HelperCallTests
 
     private static readonly Regex s_word = new("""["'][^"']*["']|\S+""", RegexOptions.Compiled);
 
-    [Fact]
+    [Fact, Requires(Need.ResourceAgents)]
     public void Every_option_that_agents_use_is_known_and_listed()
     {
         var page = File.ReadAllLines(Path.Combine(SourceTree.Root, "docs/helper-commands.md"));
@@ -37,11 +37,7 @@ public sealed class HelperCallTests
             }
         }
 
-        if (count == 0)
-        {
-            Console.WriteLine("NOT RUN: no agents are installed (package resource-agents)");
-        }
-
+        Assert.NotEqual(0, count);
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));
     }
 

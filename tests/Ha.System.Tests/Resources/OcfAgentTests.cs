@@ -68,7 +68,7 @@ public sealed class OcfAgentTests : IDisposable
         Assert.Equal(expected, result.ExitReason.Split("/resource.d/test/a: 2: ")[^1]);
     }
 
-    [ShellFunctionsFact]
+    [Fact, Requires(Need.ResourceAgents)]
     public async Task What_an_agent_logs_is_in_the_nodes_log_while_it_runs()
     {
         var pipe = _folder.File("pipe");
@@ -76,7 +76,7 @@ public sealed class OcfAgentTests : IDisposable
         await made.WaitForExitAsync();
         _folder.Ocf("a", $$"""
             OCF_FUNCTIONS_DIR=/usr/lib/ocf/lib/heartbeat
-            . {{ShellFunctionsFactAttribute.Path}}
+            . /usr/lib/ocf/lib/heartbeat/ocf-shellfuncs
             ocf_log info "starting with $OCF_RESKEY_password and $OCF_RESKEY_cert"
             ocf_log err "cannot find my configuration file /etc/x"
             cat '{{pipe}}'
@@ -153,8 +153,8 @@ public sealed class OcfAgentTests : IDisposable
         Assert.Equal(
             (OperationStatus.Timeout, 1, "start took longer than 0.3 s and was killed"),
             (result.Status, result.ExitCode, result.ExitReason));
-        Assert.Equal("", await reading.WaitAsync(TimeSpan.FromSeconds(10)));
-        Assert.InRange(result.Took, TimeSpan.FromMilliseconds(300), TimeSpan.FromSeconds(10));
+        Assert.Equal("", await reading.WaitAsync(Eventually.Limit));
+        Assert.InRange(result.Took, TimeSpan.FromMilliseconds(300), Eventually.Limit);
     }
 
     [Fact]
@@ -277,18 +277,4 @@ public sealed class OcfAgentTests : IDisposable
                 Node = "n1",
             },
             cancel);
-}
-
-/// <summary>A test that needs what OCF agents log with.</summary>
-internal sealed class ShellFunctionsFactAttribute : FactAttribute
-{
-    public const string Path = "/usr/lib/ocf/lib/heartbeat/ocf-shellfuncs";
-
-    public ShellFunctionsFactAttribute()
-    {
-        if (!File.Exists(Path))
-        {
-            Skip = $"{Path} is not there (package resource-agents)";
-        }
-    }
 }

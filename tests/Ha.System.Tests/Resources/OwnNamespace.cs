@@ -21,16 +21,10 @@ internal static class OwnNamespace
         return true;
     }
 
-    /// <summary>Runs a test in its own namespace, or says why it cannot.</summary>
+    /// <summary>Runs a test in its own namespace. The caller needs [Requires(Need.Namespaces)].</summary>
     /// <param name="test">Full name of the test, which does nothing outside.</param>
     public static async Task Run(string test)
     {
-        if (!Environment.IsPrivilegedProcess || !File.Exists("/usr/bin/unshare") || !File.Exists("/usr/bin/ip"))
-        {
-            Console.WriteLine($"NOT RUN: {test} needs root, unshare and ip");
-            return;
-        }
-
         var start = new ProcessStartInfo("/usr/bin/unshare") { RedirectStandardOutput = true, RedirectStandardError = true };
         foreach (var word in (string[])
         [

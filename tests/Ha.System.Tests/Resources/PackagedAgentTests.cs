@@ -9,19 +9,11 @@ public sealed class PackagedAgentTests
 {
     private const string Root = "/usr/lib/ocf";
 
-    [Fact]
-    public Task Dummy_IPaddr2_and_nginx_run_unchanged()
-    {
-        if (File.Exists(Root + "/resource.d/heartbeat/IPaddr2") && File.Exists("/usr/sbin/nginx"))
-        {
-            return OwnNamespace.Run($"{typeof(PackagedAgentTests).FullName}.{nameof(Inside_packaged_agents_run)}");
-        }
+    [Fact, Requires(Need.Namespaces, Need.ResourceAgents, Need.Nginx)]
+    public Task Dummy_IPaddr2_and_nginx_run_unchanged() =>
+        OwnNamespace.Run($"{typeof(PackagedAgentTests).FullName}.{nameof(Inside_packaged_agents_run)}");
 
-        Console.WriteLine("NOT RUN: the packages resource-agents and nginx are not there");
-        return Task.CompletedTask;
-    }
-
-    [Fact]
+    [Fact, Trait("Tier", "inner")]
     public async Task Inside_packaged_agents_run()
     {
         if (!OwnNamespace.IsHere())

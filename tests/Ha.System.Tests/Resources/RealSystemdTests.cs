@@ -8,28 +8,23 @@ using Ha.Tests.Tidy;
 namespace Ha.Tests.Resources;
 
 /// <summary>Units of a real systemd, the first process of a root of its own that sees nothing of the host
-/// (systemd-root). It boots an init, so it runs only where HA_TEST_SYSTEMD=1 asks for it.</summary>
+/// (systemd-root).</summary>
 public sealed class RealSystemdTests
 {
     private const string Mark = "HA_TEST_IN_SYSTEMD";
     private const string LastFile = "/run/may-end";
-    private const string CgroupRoot = "/sys/fs/cgroup/unified";
+
+    private static readonly string s_cgroupRoot =
+        Directory.Exists("/sys/fs/cgroup/unified") ? "/sys/fs/cgroup/unified" : "/sys/fs/cgroup";
 
     private static readonly TimeSpan s_long = TimeSpan.FromSeconds(60);
 
-    [Fact]
+    [Fact, Requires(Need.Namespaces, Need.Systemd), Trait("Tier", "full/integration")]
     public async Task Units_of_a_real_systemd_start_fail_hold_and_stop()
     {
-        if (Environment.GetEnvironmentVariable("HA_TEST_SYSTEMD") != "1" || !Environment.IsPrivilegedProcess
-            || !File.Exists("/lib/systemd/systemd") || !Directory.Exists(CgroupRoot))
-        {
-            Console.WriteLine("NOT RUN: a real systemd is booted only as root, with a cgroup2, where HA_TEST_SYSTEMD=1 asks for it");
-            return;
-        }
-
-        var cgroup = $"{CgroupRoot}/ha-test-{Environment.ProcessId}";
+        var cgroup = $"{s_cgroupRoot}/ha-test-{Environment.ProcessId}";
         Directory.CreateDirectory(cgroup);
-        var script = Path.Combine(SourceTree.Root, "tests/Ha.Tests/Resources/systemd-root");
+        var script = Path.Combine(SourceTree.Root, "tests/Ha.System.Tests/Resources/systemd-root");
         using var outer = Process.Start("/bin/sh",
         [
             "-c", "echo $$ > \"$0/cgroup.procs\"; exec unshare --fork --kill-child --pid --mount --uts --ipc --cgroup --net "
@@ -43,7 +38,7 @@ public sealed class RealSystemdTests
             [
                 "-t", $"{inner}", "-m", "-p", "-u", "-i", "-n", "-C", "/usr/bin/env", "-i", $"{Mark}=1", "HOME=/tmp",
                 "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "DOTNET_CLI_TELEMETRY_OPTOUT=1", "DOTNET_NOLOGO=1",
-                "/bin/sh", "-c", "ip link set lo up; exec dotnet vstest /opt/tests/Ha.Tests.dll --TestCaseFilter:FullyQualifiedName=\"$0\"",
+                "/bin/sh", "-c", "ip link set lo up; exec dotnet vstest /opt/tests/Ha.System.Tests.dll --TestCaseFilter:FullyQualifiedName=\"$0\"",
                 $"{typeof(RealSystemdTests).FullName}.{nameof(Inside_units_run)}",
             ])
             { RedirectStandardOutput = true })!;
@@ -60,7 +55,7 @@ public sealed class RealSystemdTests
         }
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "inner")]
     public async Task Inside_units_run()
     {
         if (Environment.GetEnvironmentVariable(Mark) != "1")

@@ -261,7 +261,7 @@ public sealed class SystemdAgentTests
         }
 
         // By the time of the first reload every unit has its file: one is enough for all.
-        systemd.OnCall = call => SpinWait.SpinUntil(
+        systemd.OnCall = call => Eventually.True(
             () => call.Member != "Reload" || names.All(name => File.Exists(UnitDropIn.PathOf(systemd.Folder, name + ".service"))));
         var started = await Task.WhenAll(names.Select(name => Run(agent, "start", unit: name)));
         Assert.All(started, result => Assert.Equal("Done 0", result));

@@ -15,15 +15,15 @@ public sealed class VipAgentTests
     private const string Old = "10.66.0.9";
     private const string New = "2001:db8:66::9";
 
-    [Fact]
+    [Fact, Requires(Need.Namespaces)]
     public Task An_address_comes_is_announced_is_leased_and_goes() =>
         OwnNamespace.Run($"{typeof(VipAgentTests).FullName}.{nameof(Inside_an_address_comes_and_goes)}");
 
-    [Fact]
+    [Fact, Requires(Need.Namespaces)]
     public Task An_address_that_somebody_takes_away_is_noticed_and_one_that_is_stopped_is_not() =>
         OwnNamespace.Run($"{typeof(VipAgentTests).FullName}.{nameof(Inside_an_address_is_missed)}");
 
-    [Fact]
+    [Fact, Trait("Tier", "inner")]
     public async Task Inside_an_address_is_missed()
     {
         if (!OwnNamespace.IsHere())
@@ -73,7 +73,7 @@ public sealed class VipAgentTests
         Assert.Equal(code, (await Run(agent, action, parameters)).ExitCode);
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "inner")]
     public async Task Inside_an_address_comes_and_goes()
     {
         if (!OwnNamespace.IsHere())
@@ -110,11 +110,11 @@ public sealed class VipAgentTests
         Assert.NotEqual(0, (await Run(agent, "monitor", "ip=192.0.2.1")).ExitCode);
     }
 
-    [Fact]
+    [Fact, Requires(Need.Namespaces)]
     public Task The_hosts_own_network_and_addresses_stay_whatever_becomes_of_a_virtual_one() => OwnNamespace.Run(
         $"{typeof(VipAgentTests).FullName}.{nameof(Inside_the_hosts_own_network_and_addresses_stay)}");
 
-    [Fact]
+    [Fact, Trait("Tier", "inner")]
     public async Task Inside_the_hosts_own_network_and_addresses_stay()
     {
         if (!OwnNamespace.IsHere())
@@ -158,11 +158,11 @@ public sealed class VipAgentTests
         }
     }
 
-    [Fact]
+    [Fact, Requires(Need.Namespaces)]
     public Task A_stop_ends_every_form_of_its_address_and_no_other() => OwnNamespace.Run(
         $"{typeof(VipAgentTests).FullName}.{nameof(Inside_a_stop_ends_every_form_of_its_address_and_no_other)}");
 
-    [Fact]
+    [Fact, Trait("Tier", "inner")]
     public async Task Inside_a_stop_ends_every_form_of_its_address_and_no_other()
     {
         if (!OwnNamespace.IsHere())

@@ -11,18 +11,7 @@ public sealed class RecordedCasesTests
     private static readonly string s_cases = RecordedCase.Folder;
     private static readonly string s_grader = Path.Combine(SourceTree.Root, "..", "shared", "tools", "scheduler-parity");
 
-    private sealed class GivenFactAttribute : FactAttribute
-    {
-        public GivenFactAttribute()
-        {
-            if (!File.Exists(s_grader) || !Directory.Exists(s_cases))
-            {
-                Skip = "the recorded cases and their grader are not given here (../shared)";
-            }
-        }
-    }
-
-    [GivenFact]
+    [Fact, Requires(Need.RecordedCases, Need.RecordedCasesGrader)]
     public void Recorded_cases_are_decided_as_recorded()
     {
         var folder = Directory.CreateTempSubdirectory("ha-cases");
@@ -46,7 +35,7 @@ public sealed class RecordedCasesTests
         }
     }
 
-    [GivenFact]
+    [Fact, Requires(Need.RecordedCases, Need.RecordedCasesGrader)]
     public void The_same_case_gives_the_same_bytes()
     {
         foreach (var recorded in RecordedCase.All())

@@ -29,7 +29,7 @@ public sealed class HistoryExchangeTests : IDisposable
         Start("a", [.. Enumerable.Range(1, 20)]);
         var b = Start("b", [1, 2, 3, 18, 19, 20]);
         await Until(b, Enumerable.Range(1, 20));
-        SpinWait.SpinUntil(() => b.Learned.Count == 14, TimeSpan.FromMinutes(1));
+        Eventually.True(() => b.Learned.Count == 14);
         Assert.Equal(Enumerable.Range(4, 14), b.Learned.Order());
 
         // It stays, and nobody is asked twice.
@@ -119,18 +119,13 @@ public sealed class HistoryExchangeTests : IDisposable
     }
 
     // Asks until the answer is the expected one: a wrong one ends by the test's own time.
-    private static async Task Until(Node node, IEnumerable<int> expected)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        var (wanted, found) = (string.Join(' ', expected), "");
-        do
+    private static Task Until(Node node, IEnumerable<int> expected) =>
+        Eventually.EqualAsync(string.Join(' ', expected), async () =>
         {
-            Assert.False(limit.IsCancellationRequested, $"it is '{found}', not '{wanted}'");
+            using var limit = new CancellationTokenSource(Eventually.Limit);
             var answer = await node.History.Read("events", new HistoryQuery { Max = 100_000 }, limit.Token);
-            found = string.Join(' ', answer.Items.Select(item => item.Number)) + answer.Trouble;
-        }
-        while (found != wanted);
-    }
+            return string.Join(' ', answer.Items.Select(item => item.Number)) + answer.Trouble;
+        });
 
     private sealed class Node : IDisposable
     {

@@ -266,16 +266,11 @@ public sealed class HistoryKeeperTests : IDisposable
         });
 
     // Asks until the answer is the expected one: a wrong one ends by the test's own time.
-    private static async Task Until(HistoryKeeper keeper, string expected, HistoryQuery? query = null)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        var found = "";
-        do
+    private static Task Until(HistoryKeeper keeper, string expected, HistoryQuery? query = null) =>
+        Eventually.EqualAsync(expected, async () =>
         {
-            Assert.False(limit.IsCancellationRequested, $"it is '{found}', not '{expected}'");
+            using var limit = new CancellationTokenSource(Eventually.Limit);
             var answer = await keeper.Read("events", query ?? new HistoryQuery { Max = 100_000 }, limit.Token);
-            found = string.Join(' ', answer.Items.Select(item => item.Number)) + answer.Trouble;
-        }
-        while (found != expected);
-    }
+            return string.Join(' ', answer.Items.Select(item => item.Number)) + answer.Trouble;
+        });
 }

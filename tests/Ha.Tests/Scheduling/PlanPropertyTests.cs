@@ -10,7 +10,7 @@ namespace Ha.Tests.Scheduling;
 /// `tests/Ha.Benchmarks -- properties`.</summary>
 public sealed class PlanPropertyTests
 {
-    [RecordedCasesFact]
+    [Fact, Requires(Need.RecordedCases)]
     public void Each_graph_can_be_carried_out()
     {
         var faults = new List<string>();
@@ -27,7 +27,7 @@ public sealed class PlanPropertyTests
         Assert.Empty(faults);
     }
 
-    [RecordedCasesFact]
+    [Fact, Requires(Need.RecordedCases)]
     public void A_plan_that_was_carried_out_leaves_nothing_to_do_without_a_reason()
     {
         // The table in differences.md, beside this file, says why.
@@ -53,7 +53,7 @@ public sealed class PlanPropertyTests
         Assert.Empty(left);
     }
 
-    [RecordedCasesFact]
+    [Fact, Requires(Need.RecordedCases)]
     public void Another_order_of_what_has_no_order_gives_the_same_bytes()
     {
         var different = new List<string>();

@@ -37,16 +37,3 @@ internal sealed record RecordedCase(string Name, string[] Arguments)
         return new SimulationRequest { Now = now, TimeRemark = remark, WithGraph = true, WithScores = true };
     }
 }
-
-/// <summary>A test over the recorded cases; it is skipped, and says so, where they are absent.</summary>
-[AttributeUsage(AttributeTargets.Method)]
-internal sealed class RecordedCasesFactAttribute : FactAttribute
-{
-    public RecordedCasesFactAttribute()
-    {
-        if (!Directory.Exists(RecordedCase.Folder))
-        {
-            Skip = "the recorded cases are not given here (../shared/pacemaker-scheduler)";
-        }
-    }
-}

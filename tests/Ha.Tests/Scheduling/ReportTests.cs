@@ -15,7 +15,7 @@ public sealed class ReportTests
     // Of the scores, as far as parts and totals can be compared. What is missing: see ScoreParts.
     private const double LeastShare = 0.998;
 
-    [GivenCasesFact]
+    [Fact, Requires(Need.RecordedCases)]
     public void What_should_run_and_does_not_has_a_cause()
     {
         foreach (var (name, report) in Reports())
@@ -26,7 +26,7 @@ public sealed class ReportTests
         }
     }
 
-    [GivenCasesFact]
+    [Fact, Requires(Need.RecordedCases)]
     public void What_cannot_be_done_says_what_stands_in_its_way()
     {
         foreach (var (name, report) in Reports())
@@ -38,7 +38,7 @@ public sealed class ReportTests
         }
     }
 
-    [GivenCasesFact]
+    [Fact, Requires(Need.RecordedCases)]
     public void Scores_are_the_sums_of_their_parts()
     {
         int all = 0, equal = 0;
@@ -63,7 +63,7 @@ public sealed class ReportTests
         Assert.True(equal >= all * LeastShare, $"{equal} of {all}");
     }
 
-    [GivenCasesFact]
+    [Fact, Requires(Need.RecordedCases)]
     public void To_ask_why_changes_nothing()
     {
         foreach (var (name, cib, now) in Cases())
@@ -72,7 +72,7 @@ public sealed class ReportTests
         }
     }
 
-    [GivenCasesFact]
+    [Fact, Requires(Need.RecordedCases)]
     public void The_same_input_gives_the_same_report()
     {
         foreach (var (name, cib, now) in Cases().Take(60))

@@ -10,7 +10,7 @@ public sealed class CapturedFramesTests
 {
     public static TheoryData<string> Captures() => [.. GivenCaptures.Names()];
 
-    [GivenCaptures]
+    [Theory, Requires(Need.VrrpCaptures)]
     [MemberData(nameof(Captures))]
     public async Task Every_frame_decodes_as_expected(string name)
     {
@@ -24,7 +24,7 @@ public sealed class CapturedFramesTests
         }
     }
 
-    [GivenCaptureFact]
+    [Fact, Requires(Need.VrrpCaptures)]
     public async Task Every_crafted_frame_is_judged_as_each_document_has_it()
     {
         using var given = JsonDocument.Parse(

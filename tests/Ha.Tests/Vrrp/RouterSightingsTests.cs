@@ -8,7 +8,7 @@ public sealed class RouterSightingsTests
     public static TheoryData<string> Captures() => [.. GivenCaptures.Names()];
 
     /// <summary>The captures come with a list of who was active when.</summary>
-    [GivenCaptures]
+    [Theory, Requires(Need.VrrpCaptures)]
     [MemberData(nameof(Captures))]
     public void Whoever_becomes_active_is_told(string name)
     {

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Runtime.InteropServices;
 using Ha.Node.Commands;
 
 namespace Ha.Tests.Vrrp;
@@ -9,15 +8,9 @@ public sealed class WatchCommandsTests
 {
     private const uint Section = 0x0a0d0d0a;
 
-    [Fact]
+    [Fact, Requires(Need.Libpcap)]
     public async Task A_capture_of_the_next_generation_is_read_as_one_of_the_old_form()
     {
-        if (!NativeLibrary.TryLoad("libpcap.so.0.8", out _))
-        {
-            Console.WriteLine("NOT RUN: reading pcapng needs libpcap (apt install libpcap0.8)");
-            return;
-        }
-
         var (old, next) = (Path.GetTempFileName(), Path.GetTempFileName());
         var frame = Ha.Resources.Vip.AnnouncementCodec.GratuitousArp(
             System.Net.IPAddress.Parse("10.0.0.100"), System.Net.NetworkInformation.PhysicalAddress.Parse("02:00:00:00:00:01"));

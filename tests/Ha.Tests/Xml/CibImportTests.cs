@@ -184,7 +184,7 @@ public sealed class CibImportTests
             + (resources.Length > 0 ? $"rsc: {resources}" : "") + (operations.Length > 0 ? $"op: {operations}" : ""));
     }
 
-    [GivenCasesFact]
+    [Fact, Requires(Need.RecordedCases)]
     public void Every_case_becomes_a_cluster_file_that_says_what_is_left()
     {
         foreach (var file in GivenCases.Files)
@@ -195,7 +195,7 @@ public sealed class CibImportTests
         }
     }
 
-    [GivenCasesFact]
+    [Fact, Requires(Need.RecordedCases)]
     public void What_is_not_noted_is_all_there()
     {
         var complete = 0;

@@ -15,7 +15,7 @@ public sealed class CibXmlWriterTests
         "bug-lf-2619.xml", "failed-sticky-group.xml", "nvpair-id-ref.xml", "orphan-2.xml", "utilization-shuffle.xml",
     ];
 
-    [GivenCasesFact]
+    [Fact, Requires(Need.RecordedCases)]
     public void Every_case_is_written_and_read_back_the_same()
     {
         foreach (var file in GivenCases.Files)

@@ -9,11 +9,11 @@ namespace Ha.Tests.Xml;
 /// </summary>
 public sealed class GivenCasesReadTests
 {
-    [GivenCasesFact]
+    [Fact, Requires(Need.RecordedCases)]
     public void Every_case_is_read_without_an_error() =>
         Assert.Empty(GivenCases.Files.SelectMany(file => Read(file).Problems));
 
-    [GivenCasesFact]
+    [Fact, Requires(Need.RecordedCases)]
     public void Every_element_of_every_case_has_its_value() =>
         Assert.Equal("", string.Join('\n', GivenCases.Files.SelectMany(file =>
             Differences(Path.GetFileName(file), XDocument.Load(file).Root!, Read(file).Cib!))));

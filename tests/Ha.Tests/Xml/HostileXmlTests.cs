@@ -182,7 +182,7 @@ public sealed class HostileXmlTests
         Assert.Equal("HA4064", Assert.Single(Read(Whole(resources, chain)).Diagnostics).Code);
     }
 
-    [GivenCasesFact]
+    [Fact, Requires(Need.RecordedCases)]
     public void Whatever_is_changed_in_a_case_nothing_is_thrown()
     {
         const int Mutations = 2000;

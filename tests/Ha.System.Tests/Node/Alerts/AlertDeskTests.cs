@@ -7,7 +7,6 @@ namespace Ha.Tests.Node.Alerts;
 
 public sealed class AlertDeskTests : IDisposable
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
     private static readonly DateTimeOffset s_now = DateTimeOffset.FromUnixTimeSeconds(1_000_000_000);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("alerts").FullName;
@@ -87,7 +86,7 @@ public sealed class AlertDeskTests : IDisposable
         var alert = Program("[ \"$CRM_alert_node\" = n1 ] && exec sleep 1000; echo no mail server >&2; exit 3")
             with { Timeout = TimeSpan.FromSeconds(0.5) };
         Hear(alert, "n1", Epoch("n1", "n1", "n2"));
-        SpinWait.SpinUntil(() => Log().Count == 2, s_patience);
+        Eventually.True(() => Log().Count == 2);
         Assert.Equal(
             [
                 $"alert ops: {alert.Path} took longer than 0.5 s and was ended; it was about: n1 is a member",
@@ -142,9 +141,8 @@ public sealed class AlertDeskTests : IDisposable
     private static List<string> Wait(Alert alert, int lines)
     {
         var read = new List<string>();
-        SpinWait.SpinUntil(
-            () => File.Exists(alert.Path + ".out") && (read = [.. File.ReadAllLines(alert.Path + ".out")]).Count >= lines,
-            s_patience);
+        Eventually.True(
+            () => File.Exists(alert.Path + ".out") && (read = [.. File.ReadAllLines(alert.Path + ".out")]).Count >= lines);
         return read;
     }
 }

@@ -75,7 +75,7 @@ public sealed class AlertReceiverTests : IDisposable
     [Fact]
     public async Task A_webhook_gets_an_object_with_the_secret_in_a_header()
     {
-        var port = FreePort();
+        var port = TestPorts.Next();
         using var server = new HttpListener { Prefixes = { $"http://127.0.0.1:{port}/" } };
         server.Start();
         var telling = Tell(Alert.Webhook, $"http://127.0.0.1:{port}/hook", ("header", "Authorization"), ("secret", "secret://chat"));
@@ -99,7 +99,7 @@ public sealed class AlertReceiverTests : IDisposable
     [InlineData(404, true)]
     public async Task What_a_webhook_refuses_for_good_is_not_tried_again(int code, bool isFinal)
     {
-        var port = FreePort();
+        var port = TestPorts.Next();
         using var server = new HttpListener { Prefixes = { $"http://127.0.0.1:{port}/" } };
         server.Start();
         var telling = Tell(Alert.Webhook, $"http://127.0.0.1:{port}/");
@@ -131,13 +131,6 @@ public sealed class AlertReceiverTests : IDisposable
 
     private static string Unfolded(string mail) => mail.Replace("\n ", " ", StringComparison.Ordinal)
         .Replace("\n\t", " ", StringComparison.Ordinal);
-
-    private static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
-    }
 
     private Task<AlertAnswer> Tell(string path, string recipient, params (string Name, string Value)[] parameters)
     {

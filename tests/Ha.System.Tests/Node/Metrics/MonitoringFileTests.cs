@@ -36,11 +36,11 @@ public sealed partial class MonitoringFileTests
         Assert.All(alerts, alert => Assert.Matches("(?m)^ +next: \".*ha why ", alert));
     }
 
-    [PromtoolFact]
+    [Fact, Requires(Need.Promtool), Trait("Tier", "full/integration")]
     public async Task Each_alert_fires_when_it_should_and_at_no_other_time() => await Promtool(
-        "test", "rules", Path.Combine(SourceTree.Root, "tests/Ha.Tests/Node/Metrics/alerts-test.yml"));
+        "test", "rules", Path.Combine(SourceTree.Root, "tests/Ha.System.Tests/Node/Metrics/alerts-test.yml"));
 
-    [PromtoolFact]
+    [Fact, Requires(Need.Promtool), Trait("Tier", "full/integration")]
     public async Task Each_query_of_the_dashboards_can_be_asked()
     {
         var rules = new StringBuilder("groups:\n- name: queries\n  rules:\n");
@@ -106,12 +106,4 @@ public sealed partial class MonitoringFileTests
 
     [GeneratedRegex(@"\$__\w+")]
     private static partial Regex Variable();
-
-    /// <summary>A test with Prometheus' own tool; where that is missing it is skipped, and says so.</summary>
-    [AttributeUsage(AttributeTargets.Method)]
-    private sealed class PromtoolFactAttribute : FactAttribute
-    {
-        public PromtoolFactAttribute() => Skip = File.Exists("/usr/bin/promtool")
-            ? null : "promtool is not installed: deploy/need prometheus";
-    }
 }

@@ -7,6 +7,7 @@ using Ha.Resources.Ocf;
 namespace Ha.Tests.Resources.Groups;
 
 /// <summary>Agents whose processes have a group of their own, on this machine's real control groups.</summary>
+[Requires(Need.Cgroup2)]
 public sealed class ResourceGroupsTests : IDisposable
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(20);
@@ -28,11 +29,6 @@ public sealed class ResourceGroupsTests : IDisposable
     [Fact]
     public async Task What_calls_setsid_and_forks_away_ends_with_its_operation()
     {
-        if (!CanRun())
-        {
-            return;
-        }
-
         var file = Path.Combine(_folder.Path, "pid");
         _folder.Ocf("slow", $"""
             setsid sh -c 'setsid sh -c "echo \$\$ > {file}; exec sleep 1000" &'
@@ -48,11 +44,6 @@ public sealed class ResourceGroupsTests : IDisposable
     [InlineData("stop")]
     public async Task An_operation_that_is_late_does_not_take_the_service_along(string action)
     {
-        if (!CanRun())
-        {
-            return;
-        }
-
         var file = WriteDaemon($"[ $1 != {action} ] || exec sleep 1000");
         Assert.Equal(0, (await Run("daemon", "start", s_patience)).ExitCode);
         Assert.Equal(OperationStatus.Timeout, (await Run("daemon", action, TimeSpan.FromSeconds(1))).Status);
@@ -63,16 +54,10 @@ public sealed class ResourceGroupsTests : IDisposable
     [Fact]
     public async Task A_service_that_dies_is_noticed_at_once()
     {
-        if (!CanRun())
-        {
-            return;
-        }
-
         var file = WriteDaemon("");
         Assert.Equal(0, (await Run("daemon", "start", s_patience)).ExitCode);
         // A process that has just become another program has no memory for a moment.
-        Assert.True(SpinWait.SpinUntil(
-            () => _groups.UsageOf(_name) is { Processes: 1, MemoryBytes: > 0 }, s_patience));
+        Eventually.True(() => _groups.UsageOf(_name) is { Processes: 1, MemoryBytes: > 0 });
         Kill(file);
         Assert.True(_happened.TryTake(out var resource, s_patience));
         Assert.Equal(_name, resource);
@@ -82,11 +67,6 @@ public sealed class ResourceGroupsTests : IDisposable
     [Fact]
     public async Task The_next_program_finds_the_group_and_watches_it()
     {
-        if (!CanRun())
-        {
-            return;
-        }
-
         var file = WriteDaemon("");
         Assert.Equal(0, (await Run("daemon", "start", s_patience)).ExitCode);
         _groups.Dispose();
@@ -100,11 +80,6 @@ public sealed class ResourceGroupsTests : IDisposable
     [Fact]
     public async Task What_is_stopped_by_its_agent_is_no_news_and_leaves_no_group()
     {
-        if (!CanRun())
-        {
-            return;
-        }
-
         var file = WriteDaemon("[ $1 != stop ] || kill -9 $(cat $0.pid)");
         Assert.Equal(0, (await Run("daemon", "start", s_patience)).ExitCode);
         Assert.Equal(0, (await Run("daemon", "stop", s_patience)).ExitCode);
@@ -112,17 +87,11 @@ public sealed class ResourceGroupsTests : IDisposable
         Assert.Null(_groups.UsageOf(_name));
     }
 
-    [Fact]
+    [Fact, Requires(Need.CgroupFreezer)]
     public async Task What_hangs_in_the_kernel_is_not_stopped_whatever_its_agent_says()
     {
         // A process that the older kind of freezer holds does not end when it is killed, as one that waits for a disk.
         const string freezer = "/sys/fs/cgroup/freezer";
-        if (!CanRun() || !File.Exists(freezer + "/cgroup.procs"))
-        {
-            Console.WriteLine($"NOT RUN: needs {freezer}");
-            return;
-        }
-
         var ice = $"{freezer}/{_name}";
         Directory.CreateDirectory(ice);
         _folder.Ocf("disk", $"[ $1 != start ] || {{ echo $$ > {ice}/cgroup.procs; echo FROZEN > {ice}/freezer.state; }}");
@@ -134,7 +103,7 @@ public sealed class ResourceGroupsTests : IDisposable
         Assert.Contains("hangs in the kernel", stop.ExitReason);
 
         await File.WriteAllTextAsync(ice + "/freezer.state", "THAWED");
-        Assert.True(SpinWait.SpinUntil(() => _groups.UsageOf(_name) is null, s_patience));
+        Eventually.True(() => _groups.UsageOf(_name) is null);
         stop = await Run("disk", "stop", s_patience);
         Assert.Equal((OperationStatus.Done, 0), (stop.Status, stop.ExitCode));
         Directory.Delete(ice);
@@ -146,17 +115,6 @@ public sealed class ResourceGroupsTests : IDisposable
 
     private static void Kill(string file) =>
         Assert.Equal(0, NativeProcess.SendSignal(Number(file), NativeProcess.Kill));
-
-    private static bool CanRun()
-    {
-        if (Environment.IsPrivilegedProcess && ControlGroup.Of("self").Length > 0)
-        {
-            return true;
-        }
-
-        Console.WriteLine("NOT RUN: needs root and control groups of version 2");
-        return false;
-    }
 
     private ResourceGroups NewGroups() => new("n1", _folder.Path, _happened.Add, TimeProvider.System);
 

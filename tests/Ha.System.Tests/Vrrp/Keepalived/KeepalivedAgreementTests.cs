@@ -38,15 +38,9 @@ public sealed class KeepalivedAgreementTests
         exit 0
         """;
 
-    [Fact]
+    [Fact, Requires(Need.Namespaces, Need.Keepalived)]
     public async Task Made_files_mean_the_same_to_both()
     {
-        if (!Environment.IsPrivilegedProcess || !File.Exists("/usr/sbin/keepalived") || !File.Exists("/usr/bin/unshare"))
-        {
-            Console.WriteLine("NOT RUN: made files of keepalived need root, unshare and keepalived");
-            return;
-        }
-
         var count = int.TryParse(Environment.GetEnvironmentVariable("HA_KEEPALIVED_FILES"), out var wanted) ? wanted : Usual;
         var first = int.TryParse(Environment.GetEnvironmentVariable("HA_KEEPALIVED_FIRST"), out var from) ? from : 0;
         using var folder = new AgentFolder();

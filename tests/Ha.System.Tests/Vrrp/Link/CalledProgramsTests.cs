@@ -75,7 +75,7 @@ public sealed class CalledProgramsTests
     }
 
     // The account that is named, whoever could change the script; as root only what root alone can change.
-    [Theory]
+    [Theory, Requires(Need.Root)]
     [InlineData("nobody", 0, "")]
     [InlineData("nobody:nogroup", 65534, "")]
     [InlineData("", 0, "")]
@@ -84,11 +84,6 @@ public sealed class CalledProgramsTests
     [InlineData("no-such-user", 0, "there is no account 'no-such-user' on this host")]
     public async Task A_check_runs_as_its_account(string user, int owner, string refusal)
     {
-        if (!Environment.IsPrivilegedProcess)
-        {
-            return;
-        }
-
         var folder = Directory.CreateTempSubdirectory().FullName;
         var (program, said) = (Path.Combine(folder, "look"), Path.Combine(folder, "said"));
         await File.WriteAllTextAsync(program, $"#!/bin/sh\nid -un > {said}\n");

@@ -35,11 +35,11 @@ public sealed class HeldRouteTests
         ("from 2001:db8::/32 table 7 pref 93", "93: from 2001:db8::/32 lookup 7 proto 112"),
     ];
 
-    [Fact]
+    [Fact, Requires(Need.Namespaces)]
     public Task The_kernel_has_them_as_ip_would_set_them_and_only_ours_go_away() =>
         OwnNamespace.Run($"{typeof(HeldRouteTests).FullName}.{nameof(Inside_routes_and_rules_come_and_go)}");
 
-    [Fact]
+    [Fact, Trait("Tier", "inner")]
     public async Task Inside_routes_and_rules_come_and_go()
     {
         if (!OwnNamespace.IsHere())

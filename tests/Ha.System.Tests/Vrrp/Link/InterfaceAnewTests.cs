@@ -10,11 +10,11 @@ namespace Ha.Tests.Vrrp.Link;
 /// again, and not before the new one is as the file needs it.</summary>
 public sealed class InterfaceAnewTests
 {
-    [Fact]
+    [Fact, Requires(Need.Namespaces)]
     public Task A_router_begins_again_on_an_interface_that_was_made_anew() => OwnNamespace.Run(
         $"{typeof(InterfaceAnewTests).FullName}.{nameof(Inside_a_router_begins_again)}");
 
-    [Fact]
+    [Fact, Trait("Tier", "inner")]
     public async Task Inside_a_router_begins_again()
     {
         if (!OwnNamespace.IsHere())

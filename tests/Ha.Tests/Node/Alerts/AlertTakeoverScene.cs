@@ -74,7 +74,7 @@ public sealed partial class AlertTakeoverTests : IDisposable
         new EpochState.Active(1, [], _cib.Status.Nodes.FirstOrDefault(one => one.Id == _cib.Status.CoordinatorId)?.Name ?? ""),
         _index, []);
 
-    private static void Until(Func<bool> condition) => Assert.True(SpinWait.SpinUntil(condition, s_patience));
+    private static void Until(Func<bool> condition) => Eventually.True(condition);
 
     private void Say(string text)
     {
@@ -185,7 +185,7 @@ public sealed partial class AlertTakeoverTests : IDisposable
             Thread.Yield();
         }
 
-        Assert.True(SpinWait.SpinUntil(
+        Eventually.True(
             () =>
             {
                 if (condition())
@@ -197,7 +197,7 @@ public sealed partial class AlertTakeoverTests : IDisposable
                 Thread.Yield();
                 return false;
             },
-            s_patience));
+            "the condition while the clock advances", interval: TimeSpan.FromMilliseconds(1));
     }
 
     private sealed class Cable(string node, Receivers receivers) : IAlertReceiver

@@ -153,7 +153,7 @@ public sealed partial class AlertTakeoverTests
         };
         Commit(new CibChange.SetConfiguration(Configuration.Empty with { Alerts = [wrong] }, "", null, ""));
         Commit(Epoch("n1", "n1"));
-        Assert.True(SpinWait.SpinUntil(() => Log().Count == 2, s_patience));
+        Eventually.True(() => Log().Count == 2);
         Assert.Equal(0, _receivers.Count("ana@x"));
         var right = wrong with { Recipients = ["ana@x"], Parameters = default };
         Commit(new CibChange.SetConfiguration(Configuration.Empty with { Alerts = [right] }, "", null, ""));

@@ -145,7 +145,7 @@ internal sealed class RouterAgentWorld : IRouterFacts, IDisposable
     /// <summary>Waits for a state, as long as whoever makes it lives.</summary>
     public async Task Until(string what, Func<bool> isSo)
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var limit = new CancellationTokenSource(Eventually.Limit);
         while (!isSo())
         {
             Assert.False(limit.IsCancellationRequested, $"waited for {what}");

@@ -1,0 +1,44 @@
+namespace Ha.Testing;
+
+/// <summary>Something that a test needs from the machine. <see cref="Requirements"/> has the check for each.</summary>
+internal enum Need
+{
+    Root,
+    Namespaces,
+    Cgroup2,
+    CgroupFreezer,
+    Fuse,
+    Systemd,
+    HaclientGroup,
+
+    Python,
+    Spin,
+    Chromium,
+    Libpcap,
+    ResourceAgents,
+    PafAgent,
+    Nginx,
+    Postgres,
+    Mariadb,
+    Mysql,
+    Redis,
+    Patroni,
+    Corosync,
+    Pacemaker,
+    Cibadmin,
+    Keepalived,
+    Frr,
+    FenceDevices,
+    Promtool,
+
+    /// <summary>Root, the lab's packages, and a published build of ha.</summary>
+    Lab,
+    Debian12Hosts,
+    Debian13Hosts,
+    ManualHosts,
+
+    /// <summary>Pacemaker's recorded scheduler cases in ../shared.</summary>
+    RecordedCases,
+    RecordedCasesGrader,
+    VrrpCaptures,
+}

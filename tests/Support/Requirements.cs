@@ -1,0 +1,90 @@
+using System.Runtime.InteropServices;
+
+namespace Ha.Testing;
+
+/// <summary>Checks whether the machine meets a <see cref="Need"/>. The checks run during test discovery, so they must
+/// be fast and must start nothing.</summary>
+internal static class Requirements
+{
+    private const string Agents = "/usr/lib/ocf/resource.d/heartbeat";
+    private const string DebianRoots = "/tmp/ha-debian";
+
+    /// <summary>What is missing and how to get it, or null if the need is met.</summary>
+    public static string? WhyMissing(Need need) => need switch
+    {
+        Need.Root => Unless(Environment.IsPrivilegedProcess, "needs root"),
+        Need.Namespaces => WhyMissing(Need.Root) ?? Package("util-linux iproute2", "/usr/bin/unshare", "/usr/bin/ip"),
+        Need.Cgroup2 => WhyMissing(Need.Root) ?? Unless(
+            File.Exists("/sys/fs/cgroup/cgroup.controllers") || File.Exists("/sys/fs/cgroup/unified/cgroup.controllers"),
+            "needs cgroup v2"),
+        Need.CgroupFreezer => Unless(File.Exists("/sys/fs/cgroup/freezer/cgroup.procs"), "needs the cgroup v1 freezer"),
+        Need.Fuse => Unless(File.Exists("/dev/fuse"), "needs /dev/fuse"),
+        Need.Systemd => WhyMissing(Need.Cgroup2) ?? Package("systemd", "/lib/systemd/systemd"),
+        Need.HaclientGroup => Unless(
+            File.ReadLines("/etc/group").Any(line => line.StartsWith("haclient:", StringComparison.Ordinal)),
+            "needs the group haclient: deploy/need resource-agents"),
+
+        Need.Python => Package("python3", "/usr/bin/python3"),
+        Need.Spin => Unless(IsOnPath("spin") && IsOnPath("gcc"), "needs spin and gcc: deploy/need spin gcc libc6-dev"),
+        Need.Chromium => Unless(
+            IsOnPath("chromium") || IsOnPath("chromium-browser") || IsOnPath("google-chrome"),
+            "needs chromium on the PATH: deploy/need chromium"),
+        Need.Libpcap => Unless(NativeLibrary.TryLoad("libpcap.so.0.8", out _), "needs libpcap: deploy/need libpcap0.8"),
+        Need.ResourceAgents => Package(
+            "resource-agents", "/usr/lib/ocf/lib/heartbeat/ocf-shellfuncs", $"{Agents}/IPaddr2", $"{Agents}/Stateful",
+            $"{Agents}/pgsql"),
+        Need.PafAgent => Package("resource-agents-paf", $"{Agents}/pgsqlms"),
+        Need.Nginx => Package("nginx-light", "/usr/sbin/nginx"),
+        Need.Postgres => Server("postgresql-15", "/usr/lib/postgresql/15/bin/initdb"),
+        Need.Mariadb => Server("mariadb-server mariadb-backup", "/usr/sbin/mariadbd", "/usr/bin/mariadb-backup"),
+        Need.Mysql => WhyMissing(Need.Mariadb) ?? Unless(
+            File.Exists(Environment.GetEnvironmentVariable("HA_TEST_MYSQL")),
+            "needs HA_TEST_MYSQL, the path of a mysqld from 8.0.26 to 8.4; ./test full databases installs one"),
+        Need.Redis => Server("redis-server", "/usr/bin/redis-server"),
+        Need.Patroni => Package(
+            "patroni etcd-server etcd-client python3-etcd python3-psycopg2", "/usr/bin/patroni", "/usr/bin/etcd",
+            "/usr/bin/etcdctl"),
+        Need.Corosync => Package("corosync", "/usr/sbin/corosync"),
+        Need.Pacemaker => WhyMissing(Need.Cibadmin) ?? Package("pacemaker", "/usr/sbin/pacemakerd"),
+        Need.Cibadmin => Package("pacemaker-cli-utils", "/usr/sbin/cibadmin"),
+        Need.Keepalived => Package("keepalived", "/usr/sbin/keepalived"),
+        Need.Frr => Package("frr", "/usr/lib/frr/vrrpd"),
+        Need.FenceDevices => Package(
+            "openipmi ipmitool fence-agents snmpd snmp sbd", "/usr/bin/ipmi_sim", "/usr/bin/ipmitool",
+            "/usr/sbin/fence_ipmilan", "/usr/sbin/snmpd", "/usr/bin/snmpget", "/usr/sbin/sbd"),
+        Need.Promtool => Package("prometheus", "/usr/bin/promtool"),
+
+        Need.Lab => WhyMissing(Need.Namespaces) ?? WhyMissing(Need.Python) ?? WhyMissing(Need.ResourceAgents)
+            ?? WhyMissing(Need.Nginx) ?? Package("nftables", "/usr/sbin/nft")
+            ?? Unless(File.Exists(Repository.LabProgram), $"needs {Repository.LabProgram}: run the test with ./test NAME"),
+        Need.Debian12Hosts => DebianRoot("bookworm", "./test full packages"),
+        Need.Debian13Hosts => DebianRoot("trixie", "./test full packages"),
+        Need.ManualHosts => DebianRoot("bookworm-postgresql-15_*", "deploy/lab/manual root"),
+
+        Need.RecordedCases => Shared("pacemaker-scheduler"),
+        Need.RecordedCasesGrader => Shared("tools/scheduler-parity"),
+        Need.VrrpCaptures => Shared("vrrp-pcaps"),
+        _ => throw new ArgumentOutOfRangeException(nameof(need)),
+    };
+
+    private static string? Unless(bool isMet, string reason) => isMet ? null : reason;
+
+    private static string? Package(string packages, params string[] files) =>
+        files.FirstOrDefault(file => !File.Exists(file)) is { } missing ? $"needs {missing}: deploy/need {packages}" : null;
+
+    // Database servers run under their own accounts, and switching to those takes root and setpriv.
+    private static string? Server(string packages, params string[] files) =>
+        WhyMissing(Need.Root) ?? Package("util-linux", "/usr/bin/setpriv") ?? Package(packages, files);
+
+    private static string? DebianRoot(string pattern, string command) => WhyMissing(Need.Cgroup2) ?? Unless(
+        Directory.Exists(DebianRoots)
+        && Directory.EnumerateDirectories(DebianRoots, pattern).Any(root => File.Exists($"{root}/lib/systemd/systemd")),
+        $"needs a root file system for Debian hosts: {command} creates it");
+
+    private static string? Shared(string path) => Unless(
+        Path.Exists(Path.Combine(Repository.Root, "..", "shared", path)),
+        $"needs ../shared/{path}, which is not part of the repository");
+
+    private static bool IsOnPath(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':')
+        .Any(directory => File.Exists(Path.Combine(directory, program)));
+}
