@@ -1,0 +1,1 @@
+"""The test runner behind ./test. It uses only the standard library."""

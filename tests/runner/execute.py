@@ -1,0 +1,70 @@
+"""Runs the tests of one project, and prints what failed, what was skipped and what was slow."""
+
+import os
+import subprocess
+import textwrap
+from collections import Counter
+
+from runner import conda
+from runner.paths import LAB_PROGRAM, ROOT
+from runner.stage import Stage, StageError, tail
+from runner.trx import Result, read_results
+
+SLOW_SECONDS = 20
+MESSAGE_LINES = 30
+
+
+def run_tests(stage: Stage, project: str, test_filter: str, repeat_commands: list[str], skips_fail: bool) -> None:
+    """Runs each matching test once. A failed test is never retried: it may have found a race in the product."""
+    trx = stage.directory / "results.trx"
+    status, output = stage.run(
+        *("dotnet", "test", f"tests/{project}", "--no-build", "-nologo", "--logger", f"trx;LogFileName={trx}"),
+        *(("--filter", test_filter) if test_filter else ()),
+        env=_environment(stage),
+    )
+    results = read_results(trx)
+    skipped = [result for result in results if result.is_skipped and not skips_fail]
+    failed = [result for result in results if not result.is_passed and (skips_fail or not result.is_skipped)]
+    stage.passed, stage.failed, stage.skipped = len(results) - len(failed) - len(skipped), len(failed), len(skipped)
+
+    for result in sorted(results, key=lambda result: -result.seconds)[:8]:
+        if result.seconds > SLOW_SECONDS:
+            print(f"   slow: {result.seconds:.0f} s {result.method}")
+    for reason, count in Counter(result.message for result in skipped).items():
+        print(f"   skipped {count}: {reason}")
+    for result in failed:
+        _print_failure(result)
+        repeat_commands.append(f"{'sudo ' if 'SUDO_USER' in os.environ else ''}./test {result.method}")
+
+    if not results:
+        raise StageError(f"{tail(output)}\nNo test ran.")
+    if "Test Run Aborted" in output or (status != 0 and not failed):
+        raise StageError(f"{tail(output)}\ndotnet test did not finish normally (status {status}).")
+
+
+def _print_failure(result: Result) -> None:
+    print(f"   {'SKIPPED, which fails the full tier' if result.is_skipped else 'FAILED'}: {result.name}")
+    lines = result.message.splitlines()
+    if len(lines) > MESSAGE_LINES:
+        lines = [*lines[: MESSAGE_LINES // 2], "[...]", *lines[-MESSAGE_LINES // 2 :]]
+    frames = [line.strip() for line in result.stack_trace.splitlines() if ":line " in line]
+    print(textwrap.indent("\n".join(lines + frames[:4]), "      "))
+
+
+def _environment(stage: Stage) -> dict[str, str]:
+    defaults = {
+        "HA_PROGRAM": str(LAB_PROGRAM),
+        "HA_LAB_LOGS": str(stage.directory / "hosts"),
+        "HA_TEST_MYSQL": str(conda.MYSQL.program("mysqld")),
+        "HA_TEST_FIRST_SEED": str(_first_seed()),
+    }
+    return {name: os.environ.get(name, value) for name, value in defaults.items()}
+
+
+def _first_seed() -> int:
+    """A seed beyond the fixed ones, derived from the commit's hash where there is one."""
+    try:
+        commit = subprocess.run(["git", "rev-parse", "HEAD"], cwd=ROOT, capture_output=True, text=True, check=True)
+    except (OSError, subprocess.CalledProcessError):
+        return 1_000_000
+    return 1_000_000 + int(commit.stdout[:7], 16)

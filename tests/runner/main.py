@@ -1,0 +1,74 @@
+"""The entry point: runs the stages of a plan in order."""
+
+import signal
+import sys
+from functools import partial
+
+from runner import prepare
+from runner.execute import run_tests
+from runner.lint import lint
+from runner.plan import Plan, UsageError, plan_for
+from runner.report import Report
+from runner.tiers import LAB_PROJECT, areas
+
+USAGE = """usage: ./test [NAME | unit | lint | --fast | full [AREA]]
+
+  ./test NAME        Run the tests whose full name contains NAME. Build only their projects.
+  ./test unit        Run the unit tests. Needs no root and installs nothing.
+  ./test lint        Lint Python, shell and JavaScript.
+  ./test             Run the gate: lint, unit, system, browser, simulation and lab tests. Needs root.
+  ./test --fast      Run the gate without the package and the lab.
+  ./test full        Run the gate and every area. A skipped test counts as a failure.
+  ./test full AREA   Run one area: {areas}.
+
+See docs/testing.md."""
+
+
+def main(arguments: list[str]) -> int:
+    if arguments in (["-h"], ["--help"]):
+        print(USAGE.format(areas=", ".join(areas())))
+        return 0
+    try:
+        plan = plan_for(arguments)
+    except UsageError as error:
+        print(error, file=sys.stderr)
+        return 64
+
+    # A background job inherits SIGINT as ignored, and tests stop their child processes with it. Installing a handler
+    # here gives the children the default action again.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    report = Report()
+    try:
+        _run(plan, report)
+    except KeyboardInterrupt:
+        print("\nInterrupted.")
+        return 130
+    return report.finish()
+
+
+def _run(plan: Plan, report: Report) -> None:
+    if plan.lints:
+        report.stage("lint", lint)
+    if plan.builds and not report.stage("build", partial(prepare.build, targets=plan.builds)):
+        return
+
+    installed: set[str] = set()
+    has_package: bool | None = None
+    for suite in plan.suites:
+        if plan.installs and suite.tier in prepare.DEBIAN_PACKAGES and suite.tier not in installed:
+            installed.add(suite.tier)
+            report.stage(f"install for {suite.tier}", partial(prepare.install, tier=suite.tier))
+        if plan.packages and suite.project == LAB_PROJECT:
+            if has_package is None:
+                has_package = report.stage("package", prepare.package)
+            if not has_package:
+                continue
+        work = partial(
+            run_tests,
+            project=suite.project,
+            test_filter=suite.filter,
+            repeat_commands=report.repeat_commands,
+            skips_fail=plan.skips_fail,
+        )
+        report.stage(suite.name, work)

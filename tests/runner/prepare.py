@@ -1,0 +1,53 @@
+"""Installs and builds what the tests of a tier need."""
+
+import shutil
+
+from runner import conda
+from runner.paths import ARTIFACTS, UNPACKED_PACKAGE
+from runner.stage import Stage, StageError
+
+LAB = "corosync iproute2 nftables nginx-light openssl procps python3 resource-agents"
+DATABASES = "postgresql-15 mariadb-server mariadb-backup redis-server resource-agents-paf"
+PACEMAKER = "pacemaker pacemaker-cli-utils"
+PATRONI = "patroni etcd-server etcd-client python3-etcd python3-psycopg2"
+DEBIAN_PACKAGES = {
+    "gate": f"{LAB} {DATABASES} chromium keepalived libpcap0.8",
+    "full/model": "spin gcc libc6-dev",
+    "full/integration": "iproute2 pacemaker-cli-utils prometheus systemd",
+    "full/lab": LAB,
+    "full/fencing": f"{LAB} openipmi ipmitool fence-agents snmpd snmp sbd",
+    "full/vrrp": f"{LAB} keepalived frr libpcap0.8",
+    "full/databases": f"{LAB} {DATABASES}",
+    "full/packages": f"{LAB} debootstrap",
+    "full/manual": f"{LAB} debootstrap",
+    "full/benchmarks": f"{LAB} {DATABASES} {PACEMAKER} {PATRONI} debootstrap",
+}
+DEBIAN_RELEASES = {"full/packages": ("bookworm", "trixie"), "full/benchmarks": ("bookworm",)}
+
+
+def install(stage: Stage, tier: str) -> None:
+    """Needs root. Finishes before the tier's tests start, so that it does not compete with them for the CPU."""
+    stage.check("deploy/need", *DEBIAN_PACKAGES[tier].split())
+    for release in DEBIAN_RELEASES.get(tier, ()):
+        stage.check("deploy/lab/debian", "root", env={"HA_DEBIAN_RELEASE": release})
+    if tier == "full/manual":
+        stage.check("deploy/lab/manual", "root")
+    if tier == "full/databases":
+        conda.MYSQL.install(stage)
+
+
+def build(stage: Stage, targets: list[str]) -> None:
+    for target in targets:
+        stage.check("dotnet", "build", target, "-v", "q", "-nologo", "-clp:NoSummary")
+
+
+def package(stage: Stage) -> None:
+    """Builds the Debian package and unpacks it, so that the lab runs the program that users get."""
+    for old in ARTIFACTS.glob("ha_*.deb"):
+        old.unlink()
+    shutil.rmtree(UNPACKED_PACKAGE, ignore_errors=True)
+    stage.check("deploy/package", "quick")
+    built = next(ARTIFACTS.glob("ha_*.deb"), None)
+    if built is None:
+        raise StageError("deploy/package did not create artifacts/ha_*.deb.")
+    stage.check("dpkg-deb", "--extract", built, UNPACKED_PACKAGE)

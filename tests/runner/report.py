@@ -1,0 +1,64 @@
+"""Times the stages of a run, keeps the logs of those that fail, and prints the summary."""
+
+import os
+import re
+import shutil
+import time
+from collections.abc import Callable
+
+from runner.paths import LOGS, ROOT
+from runner.stage import Stage, StageError
+
+
+class Report:
+    def __init__(self) -> None:
+        self.repeat_commands: list[str] = []
+        self._stages: list[Stage] = []
+        self._directory = LOGS / f"{time.strftime('%Y%m%d-%H%M%S')}-{os.getpid()}"
+
+    def stage(self, name: str, work: Callable[[Stage], None]) -> bool:
+        """Runs one stage. Returns whether it succeeded."""
+        print(f"== {name}", flush=True)
+        stage = Stage(name, self._directory / re.sub(r"[ /]", "-", name))
+        stage.directory.mkdir(parents=True)
+        self._stages.append(stage)
+        start = time.monotonic()
+        try:
+            work(stage)
+        except StageError as error:
+            print(error)
+            stage.failed += 1
+        stage.seconds = time.monotonic() - start
+        if stage.failed:
+            print(f"   logs: {stage.directory.relative_to(ROOT)}")
+        else:
+            shutil.rmtree(stage.directory)
+        print(f"   {_outcome(stage)} ({stage.seconds:.0f} s)", flush=True)
+        return not stage.failed
+
+    def finish(self) -> int:
+        """Prints the summary, and returns the exit status of the run."""
+        print()
+        for stage in self._stages:
+            print(f"{stage.seconds:6.0f} s  {stage.name:38}{_outcome(stage)}")
+        print(f"{sum(stage.seconds for stage in self._stages):6.0f} s  total")
+        passed = sum(stage.passed for stage in self._stages)
+        failed = sum(stage.failed for stage in self._stages)
+        if failed:
+            print(f"Logs are in {self._directory.relative_to(ROOT)}.")
+        else:
+            self._directory.rmdir()
+        for command in dict.fromkeys(self.repeat_commands):
+            print(f"To repeat: {command}")
+        print(_counts(passed, failed, sum(stage.skipped for stage in self._stages)))
+        return 1 if failed else 0
+
+
+def _outcome(stage: Stage) -> str:
+    if stage.passed or stage.skipped:
+        return _counts(stage.passed, stage.failed, stage.skipped)
+    return "FAILED" if stage.failed else "ok"
+
+
+def _counts(passed: int, failed: int, skipped: int) -> str:
+    return f"{passed} passed, {failed} failed" + (f", {skipped} skipped" if skipped else "")

@@ -1,0 +1,57 @@
+"""One timed step of a run, with a directory for its logs."""
+
+import os
+import shlex
+import subprocess
+from collections.abc import Mapping
+from dataclasses import dataclass
+from pathlib import Path
+
+from runner.paths import ROOT
+
+TAIL_LINES = 40
+
+
+class StageError(Exception):
+    """A stage cannot continue. The message tells the user why."""
+
+
+@dataclass
+class Stage:
+    name: str
+    directory: Path
+    seconds: float = 0
+    passed: int = 0
+    failed: int = 0
+    skipped: int = 0
+
+    def run(self, *command: str | Path, env: Mapping[str, str] | None = None) -> tuple[int, str]:
+        """Runs a command in the checkout's root, appends its output to the log, and returns status and output."""
+        words = [str(word) for word in command]
+        # A file, not a pipe: build servers outlive the command and would keep a pipe open.
+        with (self.directory / "output.log").open("a+b", buffering=0) as log:
+            log.write(f"$ {shlex.join(words)}\n".encode())
+            start = log.tell()
+            try:
+                process = subprocess.Popen(
+                    words, cwd=ROOT, env={**os.environ, **(env or {})}, stdin=subprocess.DEVNULL, stdout=log, stderr=log
+                )
+            except OSError as error:
+                raise StageError(f"Cannot run {words[0]}: {error.strerror}.") from error
+            try:
+                status = process.wait()
+            except KeyboardInterrupt:
+                process.terminate()
+                raise
+            log.seek(start)
+            return status, log.read().decode(errors="replace")
+
+    def check(self, *command: str | Path, env: Mapping[str, str] | None = None) -> None:
+        """Like run, but a command that fails ends the stage."""
+        status, output = self.run(*command, env=env)
+        if status != 0:
+            raise StageError(f"{tail(output)}\n{Path(command[0]).name} exited with status {status}.")
+
+
+def tail(output: str) -> str:
+    return "\n".join(output.splitlines()[-TAIL_LINES:])

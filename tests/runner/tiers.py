@@ -1,0 +1,36 @@
+"""Reads tests/tiers.txt, and turns its rows into test filters."""
+
+from dataclasses import dataclass
+
+from runner.paths import TESTS
+
+LAB_PROJECT = "Ha.Lab.Tests"
+
+
+@dataclass(frozen=True)
+class Suite:
+    """The tests of one project that belong to one tier."""
+
+    tier: str
+    project: str
+    filter: str
+
+    @property
+    def name(self) -> str:
+        return f"{self.tier} {self.project}"
+
+
+def read_suites() -> list[Suite]:
+    lines = (TESTS / "tiers.txt").read_text(encoding="utf8").splitlines()
+    rows = [line.split() for line in lines if line and not line.startswith("#")]
+    suites = []
+    for tier, project, *default in rows:
+        others = [f"Tier!={row[0]}" for row in rows if row[1] == project and row[0] != tier]
+        suites.append(Suite(tier, project, "&".join(others) if default else f"Tier={tier}"))
+    return [suite for suite in suites if suite.tier != "inner"]
+
+
+def areas() -> list[str]:
+    """The areas of the full tier, in the order in which they run."""
+    tiers = [suite.tier for suite in read_suites() if suite.tier.startswith("full/")]
+    return [tier.removeprefix("full/") for tier in dict.fromkeys(tiers)]
