@@ -1,0 +1,148 @@
+using Ha.InformationBase.Model;
+using Ha.Tests.Hocon;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Notify;
+using Ha.Vrrp.Protocol;
+using Ha.Vrrp.Track;
+
+namespace Ha.Tests.Vrrp.Link;
+
+/// <summary>Programs of a person that virtual routers call: checks and notices get every argument, in its place.
+/// </summary>
+public sealed class CalledProgramsTests
+{
+    [Theory]
+    [InlineData("/usr/bin/test -e /", true)]
+    [InlineData("/usr/bin/test -e /no/such/place", false)]
+    [InlineData("/usr/bin/test", false)]
+    [InlineData("/no/such/program", false)]
+    public async Task A_check_gets_its_arguments(string command, bool isGood)
+    {
+        var check = new VrrpCheck { Id = "c", Command = command.Split(' ').ToValueList(), Timeout = TimeSpan.FromMinutes(1) };
+        await using var watch = new TrackWatch(PlanOf([], [check]), (_, _, _) => { }, _ => { });
+        await watch.First();
+        Assert.Equal(isGood, watch.States[0]!.Value.IsGood);
+    }
+
+    [Fact]
+    public async Task A_notice_has_the_router_and_both_roles_and_the_next_waits_for_its_end()
+    {
+        var folder = Directory.CreateTempSubdirectory().FullName;
+        var (program, said) = (Path.Combine(folder, "tell"), Path.Combine(folder, "said"));
+        await File.WriteAllTextAsync(program, $"#!/bin/sh\necho begin \"$@\" >> {said}\necho end >> {said}\n");
+        File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        var problems = new List<string>();
+        await using (var notices = new RoleNotices(PlanOf([program, "one"], []), "a", problems.Add))
+        {
+            notices.Tell(0, Change(VirtualRouterRole.Backup, VirtualRouterRole.Active));
+            notices.Tell(0, Change(VirtualRouterRole.Active, VirtualRouterRole.Fault));
+        }
+
+        Assert.Equal([], problems);
+        Assert.Equal(
+            ["begin one web backup active 100", "end", "begin one web active fault 100", "end"], await File.ReadAllLinesAsync(said));
+        Directory.Delete(folder, recursive: true);
+    }
+
+    // As keepalived calls them: the one of the new role first, with its own words alone.
+    [Fact]
+    public async Task A_role_has_a_program_of_its_own_and_keepalived_s_words_are_known()
+    {
+        var folder = Directory.CreateTempSubdirectory().FullName;
+        var said = Path.Combine(folder, "said");
+        var program = Path.Combine(folder, "tell");
+        await File.WriteAllTextAsync(program, $"#!/bin/sh\necho \"$@\" >> {said}\n");
+        File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        var plan = PlanOf([program, "all"], []);
+        var router = plan.Routers[0].Source with
+        {
+            IsNotifiedAsKeepalived = true,
+            NotifyOf = ValueMap<ValueList<string>>.Of([new("active", [program, "up", "a b"])]),
+        };
+        var problems = new List<string>();
+        await using (var notices = new RoleNotices(
+            plan with { Routers = [plan.Routers[0] with { Source = router }] }, "a", problems.Add))
+        {
+            notices.Tell(0, Change(VirtualRouterRole.Backup, VirtualRouterRole.Active));
+            notices.Tell(0, Change(VirtualRouterRole.Active, VirtualRouterRole.Initialize));
+        }
+
+        Assert.Equal([], problems);
+        Assert.Equal(
+            ["up a b", "all INSTANCE web MASTER 100", "all INSTANCE web STOP 100"], await File.ReadAllLinesAsync(said));
+        Directory.Delete(folder, recursive: true);
+    }
+
+    // The account that is named, whoever could change the script; as root only what root alone can change.
+    [Theory, Requires(Need.Root)]
+    [InlineData("nobody", 0, "")]
+    [InlineData("nobody:nogroup", 65534, "")]
+    [InlineData("", 0, "")]
+    [InlineData("root", 0, "")]
+    [InlineData("root", 65534, "it does not run as root, since FOLDER can be changed by user 65534")]
+    [InlineData("no-such-user", 0, "there is no account 'no-such-user' on this host")]
+    public async Task A_check_runs_as_its_account(string user, int owner, string refusal)
+    {
+        var folder = Directory.CreateTempSubdirectory().FullName;
+        var (program, said) = (Path.Combine(folder, "look"), Path.Combine(folder, "said"));
+        await File.WriteAllTextAsync(program, $"#!/bin/sh\nid -un > {said}\n");
+        await File.WriteAllTextAsync(said, "");
+        const UnixFileMode All = (UnixFileMode)0x1ff;
+        File.SetUnixFileMode(program, All & ~UnixFileMode.GroupWrite & ~UnixFileMode.OtherWrite);
+        File.SetUnixFileMode(said, All);
+        File.SetUnixFileMode(folder, All & ~UnixFileMode.GroupWrite & ~UnixFileMode.OtherWrite);
+        using (var own = System.Diagnostics.Process.Start("chown", [$"{owner}", folder]))
+        {
+            await own.WaitForExitAsync();
+        }
+
+        var check = new VrrpCheck { Id = "c", Command = [program], User = user, Timeout = TimeSpan.FromMinutes(1) };
+        var problems = new List<string>();
+        await using (var watch = new TrackWatch(PlanOf([], [check]), (_, _, _) => { }, problems.Add))
+        {
+            await watch.First();
+            Assert.Equal(refusal.Length == 0, watch.States[0]!.Value.IsGood);
+        }
+
+        var expected = user.Split(':')[0] is { Length: > 0 } named ? named : "root";
+        Assert.Equal(refusal.Length == 0 ? $"{expected}\n" : "", await File.ReadAllTextAsync(said));
+        Assert.Contains(refusal.Replace("FOLDER", folder, StringComparison.Ordinal), string.Join('\n', problems), StringComparison.Ordinal);
+        Directory.Delete(folder, recursive: true);
+    }
+
+    [Theory]
+    [InlineData("0\n", true)]
+    [InlineData("5", false)]
+    [InlineData("", false)]
+    [InlineData("long", false)]
+    [InlineData("pipe", false)]
+    public async Task A_tracked_file_is_a_short_number_and_nobody_waits_for_a_pipe(string text, bool isGood)
+    {
+        var folder = Directory.CreateTempSubdirectory().FullName;
+        var path = Path.Combine(folder, "tracked");
+        if (text == "pipe")
+        {
+            RegularFileTests.PipeAt(path);
+        }
+        else
+        {
+            await File.WriteAllTextAsync(path, text == "long" ? new string('0', 100_000) : text);
+        }
+
+        await using var watch = new TrackWatch(PlanOf([], [new VrrpCheck { Id = "c", File = path }]), (_, _, _) => { }, _ => { });
+        await watch.First().WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal(isGood, watch.States[0]!.Value.IsGood);
+        Directory.Delete(folder, recursive: true);
+    }
+
+    private static RoleChange Change(VirtualRouterRole from, VirtualRouterRole to) =>
+        new("web", from, to, RoleCause.Silence, 100, DateTimeOffset.UnixEpoch);
+
+    private static VrrpPlan PlanOf(IReadOnlyList<string> notify, IReadOnlyList<VrrpCheck> checks) => new(
+        [
+            new RouterPlan(
+                RouterScript.Router(), new VrrpRouter { Id = "web", Notify = notify.ToValueList() },
+                [.. checks.Index().Select(item => item.Index)], 0, []),
+        ],
+        checks, [new RouterGroup("", 0, 1)], new VrrpAlerts());
+}
