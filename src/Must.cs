@@ -3,12 +3,13 @@ using System.Runtime.CompilerServices;
 
 namespace Ha;
 
-/// <summary>What must be true of our own code. A broken promise is a bug: it stops the actor, and in the end the node,
-/// which fencing makes safe.</summary>
+/// <summary>Assertions that stay enabled in production. A failed assertion is a bug in this code: it stops the actor
+/// and then the daemon, and fencing makes that safe.</summary>
 internal static class Must
 {
-    /// <summary>Goes on only when <paramref name="condition"/> is true.</summary>
-    /// <exception cref="InvalidOperationException">The condition is false; the message quotes it.</exception>
+    /// <summary>Throws unless <paramref name="condition"/> is true.</summary>
+    /// <exception cref="InvalidOperationException">The condition is false. The message quotes the
+    /// expression.</exception>
     public static void Hold(
         [DoesNotReturnIf(false)] bool condition,
         [CallerArgumentExpression(nameof(condition))] string expression = "",

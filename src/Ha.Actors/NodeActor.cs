@@ -8,44 +8,48 @@ using Ha.Resources.Agents;
 
 namespace Ha.Actors;
 
-/// <summary>What a node's actors work with: real on a host, the world's in a simulation.</summary>
+/// <summary>The external dependencies of a node's actors: real implementations on a host, fakes in a
+/// simulation.</summary>
 public sealed record NodeHands(
     ReplicaConfig Config, IClusterLink Link, ILogStore Store, IResourceAgents Agents, IFenceAgents FenceAgents)
 {
-    /// <summary>Told of each <see cref="ReplicaEvent"/>, before the actors are.</summary>
+    /// <summary>Receives each <see cref="ReplicaEvent"/> before the node's actors do.</summary>
     public required IActorRef Watcher { get; init; }
 
-    /// <summary>Draws the delays of fencing devices.</summary>
+    /// <summary>The source of the random delays of fence devices.</summary>
     public required Random Random { get; init; }
 
-    /// <summary>Called when an actor failed: the program is to end at once, which fencing makes safe.</summary>
+    /// <summary>Called when an actor fails. The daemon must then exit immediately; fencing makes that safe.</summary>
     public required Action<string> Fail { get; init; }
 
-    /// <summary>What restarts the host; null for nothing.</summary>
+    /// <summary>The watchdog that resets the host, or null if there is none.</summary>
     public NodeWatchdog? Watchdog { get; init; }
 
-    /// <summary>True while the program is about to tell people of what happened: a node that leaves waits for it, since
-    /// others would tell it again. Soon false, whatever the receivers do.</summary>
+    /// <summary>Returns true while the daemon is about to deliver alerts. A node that is shutting down waits for the
+    /// delivery, because the next coordinator would send the alerts again. Becomes false soon, however the recipients
+    /// behave.</summary>
     public Func<bool> IsTelling { get; init; } = static () => false;
 
-    /// <summary>Cancelled where what is under way ends with the program. On a host it goes on.</summary>
+    /// <summary>Cancels running operations when a simulated daemon ends. On a real host, running operations outlive the
+    /// daemon.</summary>
     public CancellationToken End { get; init; }
 }
 
-/// <summary>Builds the actors of a node in the order of the flow: read it to see who tells whom. It passes on what the
-/// outside wants of them, and none outlives the failure of another.</summary>
+/// <summary>The root actor of a node. It creates the other actors in the order of the data flow and forwards external
+/// requests to them. If one of them fails, the whole daemon exits.</summary>
 public sealed class NodeActor : UntypedActor
 {
     private readonly NodeHands _hands;
     private readonly IActorRef _replica;
     private readonly IActorRef _executor;
 
-    /// <summary>All begin at once.</summary>
+    /// <summary>Creates and starts all of the node's actors.</summary>
     public NodeActor(NodeHands hands)
     {
         _hands = hands;
 
-        // Akka reads locals out of the expressions below. For a parameter beside them it would compile code each time.
+        // Use locals in the Props expressions below. Akka reads captured locals directly, but would compile the
+        // expression each time if a parameter were captured too.
         var (given, incarnation) = (hands, hands.Config.Incarnation);
         var replica = Context.ActorOf(Props.Create(() => new ReplicaActor(given)), "replica");
         replica.Tell(new ReplicaMessage.Subscribe(), hands.Watcher);
@@ -77,7 +81,7 @@ public sealed class NodeActor : UntypedActor
         }
     }
 
-    // Their state may be wrong after a bug: nothing is started anew but the program.
+    // Never restart an actor: after a bug, the state of the others may be wrong too. The whole daemon exits instead.
     /// <inheritdoc/>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(fault =>
     {

@@ -2,57 +2,61 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Api;
 
-/// <summary>How much one peer, and all peers together, may ask of the interface. What is over a limit is refused at
-/// once with a text, so that a flood costs the node little, and the cluster nothing.</summary>
+/// <summary>Limits on API use, for each client and in total. Requests over a limit are rejected immediately with a
+/// message, so a flood costs the node little and does not affect the cluster.</summary>
 internal static class ApiLimits
 {
-    /// <summary>Longest body: an encoded change.</summary>
+    /// <summary>Maximum body size, which is that of the largest encoded change.</summary>
     public const long MaxBodyBytes = CibCodec.MaxChangeBytes;
 
-    /// <summary>Longest request line: a name of a resource and a filter of events need far less.</summary>
+    /// <summary>Maximum request line length. Resource names and event filters need far less.</summary>
     public const int MaxRequestLineBytes = 8 * 1024;
 
-    /// <summary>All headers of one request.</summary>
+    /// <summary>Maximum total size of a request's headers.</summary>
     public const int MaxHeaderBytes = 16 * 1024;
 
-    /// <summary>Number of headers of one request.</summary>
+    /// <summary>Maximum number of headers in a request.</summary>
     public const int MaxHeaders = 64;
 
-    /// <summary>Open connections of all users.</summary>
+    /// <summary>Maximum number of open connections across all users.</summary>
     public const int MaxConnections = 256;
 
-    /// <summary>Open connections of one user other than root: the rest stays free for others.</summary>
+    /// <summary>Maximum number of open connections for one non-root user, so that some remain for other
+    /// users.</summary>
     public const int MaxConnectionsOfUser = 128;
 
-    /// <summary>Changes that are read or under way at a time: each may hold a body of the longest kind.</summary>
+    /// <summary>Maximum number of changes being read or processed at once. Each can hold a body of the maximum
+    /// size.</summary>
     public const int MaxChangesAtOnce = 16;
 
-    /// <summary>Longest body that waits for nobody: a change that a command makes.</summary>
+    /// <summary>Largest body that is read without waiting for a large-body slot. It is enough for a change made by a
+    /// CLI command.</summary>
     public const long MaxShortBodyBytes = 64 * 1024;
 
-    /// <summary>Longer bodies that are in memory at a time.</summary>
+    /// <summary>Maximum number of bodies larger than <see cref="MaxShortBodyBytes"/> in memory at once.</summary>
     public const int MaxLongBodiesAtOnce = 4;
 
-    /// <summary>Longest command line of a helper command: the kernel's own limit of one word.</summary>
+    /// <summary>Maximum command line size for agent tools such as crm_attribute. It equals the kernel's limit for a
+    /// single argument.</summary>
     public const long MaxToolBytes = 128 * 1024;
 
-    /// <summary>Answers that are made and sent at a time, for root and for all others: each may hold the whole state.
-    /// </summary>
+    /// <summary>Maximum number of responses being built and sent at once, counted separately for root and for all other
+    /// users. Each can hold the entire cluster state.</summary>
     public const int MaxAnswersAtOnce = 16;
 
-    /// <summary>Slowest body that is waited for, in bytes a second, after <see cref="SlownessGrace"/>.</summary>
+    /// <summary>Minimum transfer rate of a body, enforced after <see cref="SlownessGrace"/>.</summary>
     public const double MinBodyBytesPerSecond = 1024;
 
-    /// <summary>How long a body, or the reader of a reply, may be slower than allowed.</summary>
+    /// <summary>How long a client may send or read more slowly than the minimum rate.</summary>
     public static readonly TimeSpan SlownessGrace = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long the headers of a request may take.</summary>
+    /// <summary>Timeout for receiving a request's headers.</summary>
     public static readonly TimeSpan HeadersTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>How long a connection may be open without a request.</summary>
     public static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long a request that waits for something may wait; the client asks again.</summary>
+    /// <summary>Maximum duration of a long poll, after which the client repeats the request.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(25);
 
     /// <summary>How long a change may take to be committed.</summary>

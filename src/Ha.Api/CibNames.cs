@@ -3,23 +3,23 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Api;
 
-/// <summary>Finds names in a CIB, and what was probably meant where there is none.</summary>
+/// <summary>Looks up resource and node names in a CIB, and builds "did you mean" errors for unknown names.</summary>
 internal static class CibNames
 {
     private const int MaxListed = 12;
 
-    /// <summary>Every resource with the ids inside of it.</summary>
+    /// <summary>Returns all resources, including nested ones.</summary>
     public static IEnumerable<Resource> AllResources(Configuration configuration) =>
         configuration.Resources.SelectMany(ResourceTree.Of);
 
-    /// <summary>An error when no resource has this id; null when one has.</summary>
+    /// <summary>Returns an error if no resource has this ID; otherwise null.</summary>
     public static string? UnknownResource(Cib cib, string name)
     {
         var ids = AllResources(cib.Configuration).Select(resource => resource.Id).ToList();
         return ids.Contains(name.Split(':')[0], StringComparer.Ordinal) ? null : Missing("resource", name, ids);
     }
 
-    /// <summary>The error for a name that neither a resource nor a node has.</summary>
+    /// <summary>Returns the error for a name that matches neither a resource nor a node.</summary>
     public static string UnknownResourceOrNode(Cib cib, string name) => Missing(
         "resource or node", name,
         [
@@ -27,14 +27,14 @@ internal static class CibNames
             .. cib.Configuration.Nodes.Select(node => node.Name),
         ]);
 
-    /// <summary>An error when no node has this name; null when one has.</summary>
+    /// <summary>Returns an error if no node has this name; otherwise null.</summary>
     public static string? UnknownNode(Cib cib, string name)
     {
         var names = cib.Configuration.Nodes.Select(node => node.Name).ToList();
         return names.Contains(name, StringComparer.Ordinal) ? null : Missing("node", name, names);
     }
 
-    /// <summary>The error for a name that is not among those known, with what was probably meant.</summary>
+    /// <summary>Returns the error for an unknown name, with the closest match or a list of the known names.</summary>
     public static string Missing(string kind, string name, IReadOnlyList<string> known)
     {
         var nearest = name.Length > UserText.MaxNameLength ? null : Nearest(name, known);
@@ -44,7 +44,7 @@ internal static class CibNames
         return $"no {kind} '{UserText.Printable(name)}'{hint}";
     }
 
-    // Names are short, so one wrong letter counts in a name of two, too.
+    // Names are short, so an edit distance of 1 is accepted even for a two-letter name.
     private static string? Nearest(string name, IEnumerable<string> known) => known
         .Select(candidate => (Name: candidate, Distance: Suggestion.Distance(name, candidate)))
         .Where(candidate => candidate.Distance <= Math.Max(1, Math.Min(2, candidate.Name.Length / 3)))

@@ -1,68 +1,69 @@
 namespace Ha.Api;
 
-/// <summary>What the program ends with. The numbers are Pacemaker's where it has one, so that scripts port.</summary>
+/// <summary>The exit codes of <c>ha</c>. They match Pacemaker's where an equivalent exists, so that scripts are easy to
+/// port.</summary>
 internal static class ExitCode
 {
-    /// <summary>Done; healthy; no difference.</summary>
+    /// <summary>Success; also "healthy" and "no differences".</summary>
     public const int Ok = 0;
 
-    /// <summary>Failed for a reason without a number of its own.</summary>
+    /// <summary>A failure without a more specific code.</summary>
     public const int Failed = 1;
 
-    /// <summary>`status --check`: nothing is known.</summary>
+    /// <summary><c>status --check</c>: the cluster state is unknown.</summary>
     public const int Unknown = 3;
 
-    /// <summary>`diff`, or `apply --dry-run --exit-code`: there are changes.</summary>
+    /// <summary><c>diff</c> or <c>apply --dry-run --exit-code</c>: there are changes.</summary>
     public const int Differs = 10;
 
-    /// <summary>`status --exit-code`: works, but the next failure would be an outage.</summary>
+    /// <summary><c>status --exit-code</c>: the cluster works, but the next failure would cause an outage.</summary>
     public const int Degraded = 20;
 
-    /// <summary>`status --exit-code`: something that should run does not.</summary>
+    /// <summary><c>status --exit-code</c>: a resource that should be running is not.</summary>
     public const int Down = 21;
 
-    /// <summary>The command line makes no sense.</summary>
+    /// <summary>The command line is invalid.</summary>
     public const int Usage = 64;
 
-    /// <summary>The data given is unusable.</summary>
+    /// <summary>The input data is invalid.</summary>
     public const int BadData = 65;
 
     /// <summary>The daemon cannot be reached.</summary>
     public const int Unreachable = 69;
 
-    /// <summary>A helper command lacks what it needs.</summary>
+    /// <summary>An agent tool such as crm_attribute lacks required input.</summary>
     public const int Incomplete = 70;
 
-    /// <summary>Not permitted.</summary>
+    /// <summary>Permission denied.</summary>
     public const int NotPermitted = 77;
 
     /// <summary>The configuration is invalid.</summary>
     public const int BadConfiguration = 78;
 
-    /// <summary>The node ended the connection in the middle.</summary>
+    /// <summary>The daemon closed the connection before completing its response.</summary>
     public const int ConnectionLost = 102;
 
-    /// <summary>The configuration's revision moved on.</summary>
+    /// <summary>The configuration revision is no longer the expected one.</summary>
     public const int RevisionMoved = 103;
 
-    /// <summary>There is no such object.</summary>
+    /// <summary>The named object does not exist.</summary>
     public const int NoSuchObject = 105;
 
-    /// <summary>No quorum.</summary>
+    /// <summary>The node has no quorum.</summary>
     public const int NoQuorum = 106;
 
-    /// <summary>Refused: unsafe, or it needs a flag or a confirmation.</summary>
+    /// <summary>The request is unsafe, or requires a flag or confirmation.</summary>
     public const int Refused = 107;
 
-    /// <summary>It is there already.</summary>
+    /// <summary>The object already exists.</summary>
     public const int Exists = 108;
 
-    /// <summary>The state asked for cannot be reached.</summary>
+    /// <summary>The requested state cannot be reached.</summary>
     public const int CannotBeReached = 113;
 
-    /// <summary>There is quorum, and no coordinator yet.</summary>
+    /// <summary>The node has quorum, but there is no coordinator yet.</summary>
     public const int NoCoordinator = 114;
 
-    /// <summary>The wait ran out; it is still in progress.</summary>
+    /// <summary>The wait timed out; the operation is still in progress.</summary>
     public const int TimedOut = 124;
 }

@@ -4,8 +4,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Api;
 
-/// <summary>Which build a node runs. It says so itself when it has joined, by an attribute that lasts as long as its
-/// program: nodes of releases that know nothing of it keep it as any other.</summary>
+/// <summary>Tracks which ha version each node runs. After joining, a node publishes its version in a transient node
+/// attribute, which older releases store like any other attribute.</summary>
 internal static class NodeBuild
 {
     private const string Attribute = "#ha-version";
@@ -15,7 +15,7 @@ internal static class NodeBuild
         typeof(NodeBuild).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion
             .Split('+')[0] ?? "0";
 
-    /// <summary>The build that a node says it runs; empty where it says nothing.</summary>
+    /// <summary>Returns the version that a node has published, or an empty string.</summary>
     public static string Of(NodeState? state)
     {
         foreach (var set in state is { IsProcessUp: true } ? state.Attributes : [])
@@ -32,17 +32,19 @@ internal static class NodeBuild
         return "";
     }
 
-    /// <summary>Why a change has to wait for an upgrade: a node of the first release, which says no build, stops at
-    /// changes that it does not know. Null where it need not.</summary>
+    /// <summary>Returns an error if the change must wait for a rolling upgrade; otherwise null. The first release,
+    /// which publishes no version, stops at a change type that it does not know.</summary>
     public static string? TooOld(CibChange change, Cib cib) =>
         change is CibChange.SetTicket && OfFirstRelease(cib) is { } old
             ? $"{old} runs a version that knows no tickets: upgrade it first" : null;
 
-    /// <summary>A member that runs the first release, or has not said yet what it runs; null for none.</summary>
+    /// <summary>Returns a member that runs the first release or has not published its version yet, or null if there is
+    /// none.</summary>
     public static string? OfFirstRelease(Cib cib) => cib.Status.Nodes.FirstOrDefault(node =>
         node is { IsProcessUp: true, Join: "member" } && Of(node).Length == 0)?.Name;
 
-    /// <summary>What this node has still to say of itself; null for nothing.</summary>
+    /// <summary>Returns the change that publishes this node's version, or null if none is needed or possible at
+    /// present.</summary>
     public static CibChange? Due(ReplicaView view, string version) =>
         view.IsActive && view.Cib.Status.Find(view.Self) is { IsProcessUp: true, Join: "member" } own && Of(own) != version
             ? new CibChange.SetAttribute(view.Self, Attribute, version, IsPermanent: false, "") : null;

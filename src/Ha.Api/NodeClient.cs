@@ -8,14 +8,13 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Api;
 
-/// <summary>What came back from the node on this host.</summary>
-/// <param name="Value">The reply; null when there is an error.</param>
-/// <param name="Error">What went wrong; null when there is a reply.</param>
+/// <summary>The result of an API request to the local daemon.</summary>
+/// <param name="Value">The reply; null on error.</param>
+/// <param name="Error">The error; null on success.</param>
 internal sealed record Answer<T>(T? Value, ErrorReply? Error)
     where T : class;
 
-/// <summary>Talks to the node on this host over its Unix socket. Only root and members of the group haclient may.
-/// </summary>
+/// <summary>HTTP client for the local daemon's Unix socket, which is open to root and members of haclient.</summary>
 internal sealed class NodeClient : IDisposable
 {
     private const string MayBeDone = "the change may or may not take effect; look again with ha status";
@@ -35,8 +34,8 @@ internal sealed class NodeClient : IDisposable
         };
     }
 
-    /// <summary>All that the node knows of the cluster.</summary>
-    /// <returns>The reply and what is in it; both null when there is an error.</returns>
+    /// <summary>Fetches and decodes the node's CIB.</summary>
+    /// <returns>The reply and the decoded CIB, or an error with both of these null.</returns>
     public async Task<(CibReply? State, Cib? Cib, ErrorReply? Error)> ReadCib(CancellationToken cancel)
     {
         var answer = await Get("v1/cib", ReplyJson.Default.CibReply, cancel).ConfigureAwait(false);
@@ -45,12 +44,11 @@ internal sealed class NodeClient : IDisposable
             : (null, null, new ErrorReply { Code = ExitCode.Failed, Text = $"the node's state cannot be read: {bad}" });
     }
 
-    /// <summary>Asks for something.</summary>
     public Task<Answer<T>> Get<T>(string path, JsonTypeInfo<T> type, CancellationToken cancel)
         where T : class =>
         Send(new HttpRequestMessage(HttpMethod.Get, path), type, cancel);
 
-    /// <summary>Sends bytes: an encoded change.</summary>
+    /// <summary>Posts a binary body, such as an encoded change.</summary>
     public Task<Answer<T>> Post<T>(string path, ReadOnlyMemory<byte> body, JsonTypeInfo<T> type,
         CancellationToken cancel)
         where T : class
@@ -60,8 +58,8 @@ internal sealed class NodeClient : IDisposable
         return Send(new HttpRequestMessage(HttpMethod.Post, path) { Content = content }, type, cancel);
     }
 
-    /// <summary>Sends somebody else's request.</summary>
-    /// <returns>The answer as it comes, or why there is none.</returns>
+    /// <summary>Forwards a proxied request.</summary>
+    /// <returns>The streamed response, or an error.</returns>
     public async Task<(HttpResponseMessage? Answer, ErrorReply? Error)> Pass(
         HttpRequestMessage request, CancellationToken cancel)
     {
@@ -107,7 +105,8 @@ internal sealed class NodeClient : IDisposable
         }
     }
 
-    // A change that was sent has an unknown end when the node goes away before it answers; what was never sent has not.
+    // If the connection fails after a POST was sent, the change's outcome is unknown. If it could not be established,
+    // the change did not happen.
     private ErrorReply Unreachable(HttpRequestMessage request, HttpRequestException e) =>
         e.InnerException is StrangerException stranger
             ? new ErrorReply { Code = ExitCode.NotPermitted, Text = stranger.Message } :
@@ -163,7 +162,7 @@ internal sealed class NodeClient : IDisposable
             await socket.ConnectAsync(new UnixDomainSocketEndPoint(_socket), cancel).ConfigureAwait(false);
             if (PeerCredentials.Of(socket) is { UserId: not 0 } peer && peer.UserId != PeerCredentials.OwnUserId)
             {
-                // Whoever made that socket would learn what is sent, and could answer anything.
+                // An untrusted user who created this socket could read the request and forge the response.
                 throw new StrangerException($"{_socket} is answered by user {peer.UserId}, not by root: nothing was sent");
             }
 
@@ -176,6 +175,6 @@ internal sealed class NodeClient : IDisposable
         }
     }
 
-    /// <summary>At the node's socket is somebody who is neither root nor we.</summary>
+    /// <summary>Thrown if the process listening on the socket belongs to neither root nor the current user.</summary>
     private sealed class StrangerException(string message) : IOException(message);
 }

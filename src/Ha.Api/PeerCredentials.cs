@@ -3,19 +3,19 @@ using System.Runtime.InteropServices;
 
 namespace Ha.Api;
 
-/// <summary>Who is at the other end of a Unix socket, as the kernel says.</summary>
+/// <summary>The credentials of a Unix socket's client, as reported by the kernel.</summary>
 internal sealed partial record PeerCredentials(int ProcessId, int UserId, int GroupId)
 {
     private const int SocketLevel = 1;
     private const int PeerCredentialOption = 17;
 
-    /// <summary>Members of this group may use the interface, as with Pacemaker.</summary>
+    /// <summary>Members of this group may use the API, as in Pacemaker.</summary>
     public const string ClientGroup = "haclient";
 
     /// <summary>The effective user id of this process.</summary>
     public static int OwnUserId => (int)Geteuid();
 
-    /// <summary>Asks the kernel (SO_PEERCRED); null where it does not know.</summary>
+    /// <summary>Reads SO_PEERCRED from a socket. Returns null if it is unavailable.</summary>
     public static PeerCredentials? Of(Socket socket)
     {
         Span<byte> answer = stackalloc byte[12];
@@ -32,28 +32,28 @@ internal sealed partial record PeerCredentials(int ProcessId, int UserId, int Gr
         }
     }
 
-    /// <summary>True for root, for our own user, and for members of the group haclient (looked up afresh).</summary>
+    /// <summary>True for root, the daemon's user and members of haclient. Group membership is not cached.</summary>
     public bool MayUse(int ownUserId, IAccounts accounts) =>
         UserId == 0 || UserId == ownUserId || accounts.IsInGroup(UserId, GroupId, ClientGroup);
 
-    /// <summary>A name for the audit: the user's, or uid 1000 where there is none.</summary>
+    /// <summary>Returns the user name for the audit log, or "uid N" if the user has no name.</summary>
     public string Principal(IAccounts accounts) => accounts.NameOf(UserId) ?? $"uid {UserId}";
 
     [LibraryImport("libc", EntryPoint = "geteuid")]
     private static partial uint Geteuid();
 }
 
-/// <summary>Users and groups of this host.</summary>
+/// <summary>Looks up this host's users and groups.</summary>
 internal interface IAccounts
 {
-    /// <summary>True when the user is a member of the group, by its primary group or by the group's list.</summary>
+    /// <summary>True if the group is the user's primary group or lists the user as a member.</summary>
     bool IsInGroup(int userId, int groupId, string group);
 
-    /// <summary>The user's name; null where there is none.</summary>
+    /// <summary>Returns the user's name, or null if the user ID is unknown.</summary>
     string? NameOf(int userId);
 }
 
-/// <summary>Users and groups as /etc/passwd and /etc/group have them.</summary>
+/// <summary>Reads users and groups from /etc/passwd and /etc/group.</summary>
 internal sealed class FileAccounts(string passwd = "/etc/passwd", string groups = "/etc/group") : IAccounts
 {
     /// <inheritdoc/>
@@ -73,7 +73,7 @@ internal sealed class FileAccounts(string passwd = "/etc/passwd", string groups 
             .FirstOrDefault();
     }
 
-    /// <summary>Id of a group; null where there is none.</summary>
+    /// <summary>Returns a group's ID, or null if the group does not exist.</summary>
     public int? GroupId(string group) =>
         Lines(groups).Where(fields => fields.Length >= 3 && fields[0] == group)
             .Select(fields => int.TryParse(fields[2], out var id) ? id : (int?)null)

@@ -2,11 +2,13 @@ using System.CommandLine;
 
 namespace Ha.Cli;
 
-/// <summary>A command line that the running node answers for somebody else: his terminal is not the node's.</summary>
-/// <param name="mayColor">His terminal shows colours.</param>
+/// <summary>The context of a command line that the daemon runs on behalf of a client. Terminal properties come from the
+/// client, not from the daemon's process.</summary>
+/// <param name="mayColor">True if the client's terminal supports color.</param>
 internal class AnsweredCall(bool mayColor) : InvocationConfiguration
 {
-    // These only ask the node, and end by themselves. Whatever else there is reads files, waits or changes something.
+    // The commands and options that only query the daemon and return promptly. All others read files, wait or make
+    // changes.
     private static readonly Dictionary<string, string[]> s_answered = new(StringComparer.Ordinal)
     {
         ["status"] = ["--check", "--exit-code"],
@@ -17,10 +19,10 @@ internal class AnsweredCall(bool mayColor) : InvocationConfiguration
 
     private static readonly string[] s_always = ["--json", "--quiet", "-q", "--no-color"];
 
-    /// <summary>His terminal shows colours.</summary>
+    /// <summary>True if the client's terminal supports color.</summary>
     public bool MayColor => mayColor;
 
-    /// <summary>True when the node may run this in its own process for whoever may look.</summary>
+    /// <summary>True if the daemon may run this command line in its own process for any viewer.</summary>
     public static bool IsAnswered(string[] words) => words switch
     {
         [['[', ..] suggest, _] => suggest.StartsWith("[suggest:", StringComparison.Ordinal)

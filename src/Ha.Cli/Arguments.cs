@@ -5,16 +5,15 @@ using Ha.InformationBase.ConfigFile;
 
 namespace Ha.Cli;
 
-/// <summary>Options and arguments that several commands share, and how their texts are read.</summary>
+/// <summary>Options and arguments shared by several commands, and their parsers.</summary>
 internal static class Arguments
 {
-    /// <summary>A reason that the audit keeps.</summary>
+    /// <summary>Creates --reason, whose text is recorded in the event log.</summary>
     public static Option<string> Reason() => new("--reason") { Description = "Why; kept in the events" };
 
-    /// <summary>Show what would happen.</summary>
     public static Option<bool> DryRun() => new("--dry-run") { Description = "Show what would happen, and change nothing" };
 
-    /// <summary>Follow until the cluster has settled.</summary>
+    /// <summary>Creates --wait, which waits until the cluster is idle.</summary>
     public static Option<string> Wait()
     {
         var option = DurationOption("--wait", "Wait until the cluster has settled, at most this long (default 60s)");
@@ -22,7 +21,7 @@ internal static class Arguments
         return option;
     }
 
-    /// <summary>An option whose value is a length of time.</summary>
+    /// <summary>Creates an option whose value is a duration.</summary>
     public static Option<string> DurationOption(string name, string description)
     {
         var option = new Option<string>(name) { Description = description };
@@ -37,7 +36,7 @@ internal static class Arguments
         return option;
     }
 
-    /// <summary>An option whose value is a name of a node or a resource.</summary>
+    /// <summary>Creates an option whose value is a node or resource name, with shell completion.</summary>
     public static Option<string> NameOption(string name, string description)
     {
         var option = new Option<string>(name) { Description = description };
@@ -52,10 +51,10 @@ internal static class Arguments
         return option;
     }
 
-    /// <summary>Yes to a question that a person would be asked.</summary>
+    /// <summary>Creates --yes, which skips confirmation.</summary>
     public static Option<bool> Yes() => new("--yes", "-y") { Description = "Do not ask" };
 
-    /// <summary>A name of a node or a resource.</summary>
+    /// <summary>Creates an argument that is a node or resource name, with shell completion.</summary>
     public static Argument<string> Name(string name, string description)
     {
         var argument = new Argument<string>(name) { Description = description };
@@ -70,7 +69,7 @@ internal static class Arguments
         return argument;
     }
 
-    /// <summary>Any number of names.</summary>
+    /// <summary>Creates an argument that accepts zero or more node or resource names.</summary>
     public static Argument<string[]> Names(string name, string description)
     {
         var argument = new Argument<string[]>(name) { Description = description, Arity = ArgumentArity.ZeroOrMore };
@@ -85,7 +84,7 @@ internal static class Arguments
         return argument;
     }
 
-    /// <summary>Reads a length of time such as 500ms, 10s, 5m, 1h; null where it is none.</summary>
+    /// <summary>Parses a duration such as 500ms, 10s, 5m or 1h. Returns null if it is invalid.</summary>
     public static TimeSpan? Duration(string? text)
     {
         if (string.IsNullOrEmpty(text))
@@ -117,6 +116,6 @@ internal static class Arguments
     private static string NoName(string text) =>
         $"'{UserText.Printable(text)}' cannot be a name: letters, digits, '_', '-', '.' and ':', at most {UserText.MaxNameLength}";
 
-    // What a file may call something can be typed here.
+    // Uses the configuration file's rule, so every configured name can be typed on the command line.
     private static bool IsName(string text) => NameChecks.Problem(text) is null;
 }

@@ -4,21 +4,21 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Cli;
 
-/// <summary>A command line that changes something, typed by somebody for whom the node itself tries or does it: the
-/// command says what is wanted, and sends nothing.</summary>
+/// <summary>The context of a modifying command that the daemon runs for POST /v1/act. The command records its change
+/// here instead of sending it, and the daemon then previews or proposes the change.</summary>
 internal sealed class CaughtChange() : AnsweredCall(mayColor: false)
 {
     private static readonly string[] s_verbs = ["move", "start", "stop", "cleanup", "pause", "resume"];
     private static readonly string[] s_ofNodes = ["drain", "undrain", "maintenance", "fence", "confirm-off"];
 
-    /// <summary>What is wanted; null where the command did not come that far.</summary>
+    /// <summary>The intercepted change; null if the command failed before producing one.</summary>
     public WantedChange? Wanted { get; private set; }
 
-    /// <summary>True for the commands that are one change and nothing else.</summary>
+    /// <summary>True for commands that consist of exactly one change.</summary>
     public static bool IsCaught(string[] words) =>
         words is ["node", var ofNode, ..] ? s_ofNodes.Contains(ofNode) : words is [var verb, ..] && s_verbs.Contains(verb);
 
-    /// <summary>Takes it from the command.</summary>
+    /// <summary>Records the command's change and options.</summary>
     public void Take(
         ParseResult parsed, ChangeFlags flags, IReadOnlyList<string>? named, Func<Cib, string?> check,
         Func<string, long, CibChange> make) => Wanted = new WantedChange(
@@ -27,11 +27,11 @@ internal sealed class CaughtChange() : AnsweredCall(mayColor: false)
             parsed.GetValue(flags.DryRun), parsed.GetValue(flags.Yes));
 }
 
-/// <summary>A change that a command line asks for.</summary>
-/// <param name="Check">An error about names; null when they are right.</param>
-/// <param name="Make">The change, from the time.</param>
-/// <param name="Allowed">What may stop or move; null for anything.</param>
-/// <param name="IsDryRun">It is only tried.</param>
-/// <param name="IsSure">Whoever wants it was warned.</param>
+/// <summary>A change requested by a command line.</summary>
+/// <param name="Check">Returns an error for unknown names, or null.</param>
+/// <param name="Make">Builds the change from the current time.</param>
+/// <param name="Allowed">The resources that may stop or move; null allows all.</param>
+/// <param name="IsDryRun">True if --dry-run was given.</param>
+/// <param name="IsSure">True if --yes was given.</param>
 internal sealed record WantedChange(
     Func<Cib, string?> Check, Func<long, CibChange> Make, HashSet<string>? Allowed, bool IsDryRun, bool IsSure);

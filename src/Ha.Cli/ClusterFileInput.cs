@@ -5,17 +5,18 @@ using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Cli;
 
-/// <summary>A cluster file with its drop-ins, from disk.</summary>
-/// <param name="File">What it says; null when it cannot be read at all.</param>
-/// <param name="Text">The cluster file's own text.</param>
-/// <param name="Error">Why it cannot be read; empty when it can.</param>
+/// <summary>A configuration file and its conf.d drop-ins, read from disk.</summary>
+/// <param name="File">The parsed result; null if the file cannot be read.</param>
+/// <param name="Text">The text of the main file.</param>
+/// <param name="Error">Why the file cannot be read; empty on success.</param>
 internal sealed record ClusterFileInput(ClusterFile? File, string Text, string Error)
 {
     private const string DropInFolder = "conf.d";
 
-    /// <summary>Reads it. "-" is the standard input, without drop-ins and includes.</summary>
-    /// <param name="path">Path of the cluster file.</param>
-    /// <param name="allow">Environment variables that it may use.</param>
+    /// <summary>Reads a configuration file.</summary>
+    /// <param name="path">The file's path, or "-" for standard input, which supports neither drop-ins nor
+    /// includes.</param>
+    /// <param name="allow">The environment variables that the file may use.</param>
     public static ClusterFileInput Read(string path, string[]? allow, AgentCatalog agents)
     {
         if (path.Length == 0 || path.Contains('\0', StringComparison.Ordinal))
@@ -67,7 +68,7 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
         }
     }
 
-    /// <summary>The bytes of one file; null, with the reason, when it cannot be read.</summary>
+    /// <summary>Returns the content of a file, or null and an error if it cannot be read.</summary>
     public static (byte[]? Bytes, string Error) ReadBytes(string path)
     {
         try
@@ -89,7 +90,7 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
 
     private static ClusterFileInput Unreadable(string error) => new(null, "", error);
 
-    // Whoever may write it says what runs as root.
+    // Anyone who can write the configuration controls what runs as root.
     private static bool IsOpenToAll(string path) =>
         FileFacts.Of(path) is { Kind: FileKind.File } facts && (facts.Mode & UnixFileMode.OtherWrite) != 0;
 
@@ -102,13 +103,14 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
     private static string[] DropIns(string folder) => Directory.Exists(folder)
         ? [.. Directory.EnumerateFiles(folder, "*.conf").Order(StringComparer.Ordinal)] : [];
 
-    // Nobody asked for it by name: a pipe there is a mistake, and would never end.
+    // Drop-ins must be regular files. The user did not name them explicitly, so a FIFO here is a mistake and would
+    // block forever.
     private static byte[] DropIn(string path) =>
         RegularFile.Read(path, HoconDocument.MaxBytes, out var file) is { Length: > 0 } refused
             ? throw new IOException($"{path} {refused}")
             : file!.Bytes;
 
-    // A pipe that was asked for by name has something to say when whoever writes it has.
+    // A pipe that the user named explicitly is read without a timeout, because its writer may be slow.
     private static byte[] Bytes(string path) =>
         Look(path, FileFacts.Behind) is { Kind: not FileKind.File } ? Whole(path) : Look(path, Whole);
 
@@ -121,8 +123,9 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
     private static T Look<T>(string path, Func<string, T> look) =>
         TimedLook.Try(path, () => look(path), out var seen) ? seen : throw new IOException($"{path} {TimedLook.NoAnswer}");
 
-    /// <summary>Reads what may be a device or a pipe, which has no length to look at first.</summary>
-    /// <exception cref="IOException">It is longer than <paramref name="most"/> bytes.</exception>
+    /// <summary>Reads a stream up to a size limit. Works for devices and pipes, whose length is not known in
+    /// advance.</summary>
+    /// <exception cref="IOException">The stream is longer than <paramref name="most"/> bytes.</exception>
     public static byte[] Bounded(Stream stream, string name, long most)
     {
         using var bytes = new MemoryStream();

@@ -4,13 +4,13 @@ using Ha.Api.Replies;
 
 namespace Ha.Cli;
 
-/// <summary>Names of nodes and resources for a shell that completes a word: those that the node knows.</summary>
+/// <summary>Shell completion of node and resource names, queried from the daemon.</summary>
 internal static class ClusterNames
 {
-    // Whoever presses a key does not wait for a node that is busy.
+    // Tab completion must not hang on a busy daemon.
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>What the word of an argument or option can be, by the name that it has in the usage.</summary>
+    /// <summary>Returns the completion source for an argument or option, selected by its name.</summary>
     public static Func<CompletionContext, IEnumerable<CompletionItem>> For(string argument) => _ =>
         Status() is { } status
             ? argument switch

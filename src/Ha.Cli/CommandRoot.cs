@@ -6,7 +6,7 @@ namespace Ha.Cli;
 /// <summary>The root of the command tree: the options that every command accepts, and the built-in agents.</summary>
 internal sealed class CommandRoot : RootCommand
 {
-    /// <summary>Where a node listens for the command line.</summary>
+    /// <summary>The default path of the daemon's API socket.</summary>
     public const string DefaultSocket = "/run/ha/api.sock";
 
     private static readonly Option<bool> s_json = new("--json")
@@ -57,7 +57,7 @@ internal sealed class CommandRoot : RootCommand
 
     public AgentCatalog Agents => _agents();
 
-    /// <summary>How a command was called.</summary>
+    /// <summary>Returns the global options and output streams of a parsed command line.</summary>
     public static Invocation InvocationOf(ParseResult parsed)
     {
         var json = parsed.GetValue(s_json);
@@ -82,8 +82,8 @@ internal sealed class CommandRoot : RootCommand
         };
     }
 
-    /// <summary>Colours only for a terminal that can show them, and that nobody asked to be plain
-    /// (no-color.org).</summary>
+    /// <summary>True if the output is a color-capable terminal and plain output was not requested (see
+    /// no-color.org).</summary>
     internal static bool MayColor(bool isPlain, bool isRedirected, string? noColor, string? terminal) =>
         !isPlain && !isRedirected && string.IsNullOrEmpty(noColor) && terminal is not (null or "" or "dumb");
 }

@@ -25,7 +25,8 @@ internal static class CommandRunner
             return Refuse(parsed, args, output, error);
         }
 
-        // The library's own handler ends a service after two seconds, and fails when a second signal comes.
+        // Disable System.CommandLine's signal handler, which ends a daemon after two seconds and fails on a second
+        // signal.
         configuration.ProcessTerminationTimeout = null;
         if (parsed.CommandResult.Command is ServiceCommand || parsed.Action is not AsynchronousCommandLineAction)
         {
@@ -36,7 +37,7 @@ internal static class CommandRunner
         return await parsed.InvokeAsync(configuration, interruption.Token).ConfigureAwait(false);
     }
 
-    /// <summary>Runs a command line that somebody else typed, in the node's own process.</summary>
+    /// <summary>Runs a client's command line inside the daemon.</summary>
     public static async Task<int> Answer(CommandRoot root, string[] args, AnsweredCall call)
     {
         ParseResult parsed;
@@ -51,7 +52,8 @@ internal static class CommandRunner
             : await parsed.InvokeAsync(call).ConfigureAwait(false);
     }
 
-    /// <summary>Reads a command line. A word that begins with @ is a word, not a file.</summary>
+    /// <summary>Parses a command line. Response files are disabled, so an argument starting with @ is taken
+    /// literally.</summary>
     public static ParseResult Parse(RootCommand root, IReadOnlyList<string> args) =>
         root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
 

@@ -2,8 +2,8 @@ using System.Runtime.InteropServices;
 
 namespace Ha.Cli;
 
-/// <summary>Ctrl-C and SIGTERM for commands that can be called off: the first asks, and whoever asks again, or waits
-/// for longer than <see cref="s_patience"/>, has the program ended at once.</summary>
+/// <summary>Handles Ctrl-C and SIGTERM for cancelable commands. The first signal requests cancellation. A second
+/// signal, or the expiry of <see cref="s_patience"/>, exits the process immediately.</summary>
 internal sealed class Interruption : IDisposable
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(2);
@@ -13,14 +13,14 @@ internal sealed class Interruption : IDisposable
     private readonly PosixSignalRegistration _terminate;
     private Timer? _limit;
 
-    /// <summary>Listens from now on.</summary>
+    /// <summary>Registers the signal handlers.</summary>
     public Interruption()
     {
         _interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, context => Take(context, 128 + 2));
         _terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, context => Take(context, 128 + 15));
     }
 
-    /// <summary>Cancelled by the first of them.</summary>
+    /// <summary>Canceled by the first signal.</summary>
     public CancellationToken Token => _source.Token;
 
     /// <inheritdoc/>
@@ -47,7 +47,7 @@ internal sealed class Interruption : IDisposable
         }
         catch (ObjectDisposedException)
         {
-            // The command has ended in this moment.
+            // The command finished at the same time as the signal arrived.
         }
     }
 }

@@ -6,7 +6,8 @@ using Ha.Hocon;
 
 namespace Ha.Cli;
 
-/// <summary>How one command was called: what every command needs.</summary>
+/// <summary>The global options and output streams of one CLI command, with helpers to connect to the daemon and print
+/// results.</summary>
 internal sealed record Invocation
 {
     private static readonly TimeSpan s_answerTimeout = TimeSpan.FromSeconds(10);
@@ -15,47 +16,48 @@ internal sealed record Invocation
     /// <summary>The command tree that parsed this call.</summary>
     public required CommandRoot Root { get; init; }
 
-    /// <summary>Path of the node's socket.</summary>
+    /// <summary>The path of the daemon's API socket.</summary>
     public required string Socket { get; init; }
 
-    /// <summary>Somebody named the socket, on the command line or in the environment.</summary>
+    /// <summary>True if the socket was set explicitly, with --socket or HA_SOCKET.</summary>
     public bool IsSocketGiven { get; init; }
 
-    /// <summary>One JSON object on the standard output instead of text.</summary>
+    /// <summary>True to print one JSON object instead of text.</summary>
     public required bool Json { get; init; }
 
-    /// <summary>Nothing but the result.</summary>
+    /// <summary>True to print only the result, without notes.</summary>
     public required bool Quiet { get; init; }
 
-    /// <summary>Colours are allowed.</summary>
+    /// <summary>True if colored output is allowed.</summary>
     public required bool Color { get; init; }
 
-    /// <summary>A person sits at a terminal.</summary>
+    /// <summary>True if stdin and stderr are terminals, so the command may prompt.</summary>
     public required bool Interactive { get; init; }
 
-    /// <summary>How long an answer may take; null where nobody said.</summary>
+    /// <summary>The request timeout from --timeout; null for the default.</summary>
     public required TimeSpan? Timeout { get; init; }
 
-    /// <summary>Text for people and JSON for programs.</summary>
+    /// <summary>The stream for results, as text or JSON.</summary>
     public required TextWriter Out { get; init; }
 
-    /// <summary>Notes, progress, errors.</summary>
+    /// <summary>The stream for notes, progress and errors.</summary>
     public required TextWriter Error { get; init; }
 
-    /// <summary>A connection to the node on this host.</summary>
+    /// <summary>Creates a client for the local daemon.</summary>
     public NodeClient Connect() => new(Socket, Timeout ?? s_answerTimeout);
 
-    /// <summary>The same for a change, which a majority has to write to disk first.</summary>
+    /// <summary>Creates a client with a longer timeout, because a change must be persisted by a majority.</summary>
     public NodeClient ConnectForChange() => new(Socket, Timeout ?? s_changeTimeout);
 
-    /// <summary>The same for an answer that waits until something happens.</summary>
+    /// <summary>Creates a client with a timeout suitable for long polling.</summary>
     public NodeClient ConnectForWait() => new(Socket, ApiLimits.LongestWait + s_answerTimeout);
 
-    /// <summary>Prints a reply: as JSON where asked for, else as text, in which nothing steers the terminal.</summary>
+    /// <summary>Prints a reply as JSON if requested, and otherwise as text with terminal control characters
+    /// neutralized.</summary>
     /// <param name="reply">The reply.</param>
-    /// <param name="type">Its JSON.</param>
-    /// <param name="text">Its text.</param>
-    /// <param name="paint">Adds colours of ours to the safe text.</param>
+    /// <param name="type">Its JSON serializer.</param>
+    /// <param name="text">Formats it as text.</param>
+    /// <param name="paint">Adds color to the sanitized text.</param>
     public void Print<T>(T reply, JsonTypeInfo<T> type, Func<T, string> text, Func<string, string>? paint = null)
     {
         if (Json)
@@ -68,7 +70,8 @@ internal sealed record Invocation
         }
     }
 
-    /// <summary>Prints a reply whose text is a file for programs: another file gets it to the letter.</summary>
+    /// <summary>Prints a reply whose text is the content of a file. If stdout is redirected, the text is written
+    /// verbatim, without sanitizing.</summary>
     public void PrintDocument<T>(T reply, JsonTypeInfo<T> type, Func<T, string> text)
     {
         if (!Json && Console.IsOutputRedirected)
@@ -81,7 +84,7 @@ internal sealed record Invocation
         }
     }
 
-    /// <summary>Prints one of many replies: JSON is one line then.</summary>
+    /// <summary>Prints one reply of a stream and flushes. JSON is written on a single line.</summary>
     public void PrintNext<T>(T reply, JsonTypeInfo<T> type, Func<T, string> text, Func<string, string>? paint = null)
     {
         if (Json)
@@ -97,7 +100,7 @@ internal sealed record Invocation
         Out.Flush();
     }
 
-    /// <summary>Prints an error and gives its exit code.</summary>
+    /// <summary>Prints an error and returns its exit code.</summary>
     public int Fail(ErrorReply error)
     {
         if (Json)
@@ -112,11 +115,11 @@ internal sealed record Invocation
         return error.Code;
     }
 
-    /// <summary>Prints an error and gives its exit code.</summary>
+    /// <summary>Prints an error and returns its exit code.</summary>
     public int Fail(int code, string text) => Fail(new ErrorReply { Code = code, Text = text });
 
-    /// <summary>Writes a file that was asked for.</summary>
-    /// <returns>False when it cannot be written; the error is printed.</returns>
+    /// <summary>Writes an output file.</summary>
+    /// <returns>False, after printing the error, if the file cannot be written.</returns>
     public bool Write(string path, string text)
     {
         try
@@ -131,7 +134,7 @@ internal sealed record Invocation
         }
     }
 
-    /// <summary>Prints a note, unless silence was asked for.</summary>
+    /// <summary>Prints a note to stderr, unless --quiet was given.</summary>
     public void Note(string text)
     {
         if (!Quiet)

@@ -4,15 +4,14 @@ using System.Runtime.InteropServices;
 
 namespace Ha.Cli;
 
-/// <summary>Work that keeps all cores busy for a while. The program is made to begin and to answer quickly, and so
-/// stays with slower code for long; the runtime takes other settings only when it starts.</summary>
+/// <summary>Tunes the .NET runtime for long CPU-bound work. By default <c>ha</c> is tuned for fast startup and low
+/// latency, and delays JIT optimization. The runtime reads these settings only at startup.</summary>
 internal static partial class LongWork
 {
     private const string Setting = "DOTNET_TC_CallCountingDelayMs";
 
-    /// <summary>Starts this program anew in its own place, with the settings for such work: same process, same
-    /// arguments, same terminal. Comes back when it runs with them already, when it is a part of another program, or
-    /// when the system does not let it.</summary>
+    /// <summary>Re-executes this process with the throughput settings, keeping its PID, arguments and terminal. Returns
+    /// only if the settings are already active, the code is hosted in another executable, or execve fails.</summary>
     public static void Begin()
     {
         if (Environment.GetEnvironmentVariable(Setting) is not null || Environment.ProcessPath is not { } program
@@ -26,7 +25,7 @@ internal static partial class LongWork
         [
             .. Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().Select(pair => $"{pair.Key}={pair.Value}"),
             $"{Setting}=0",
-            // In hexadecimal, as the runtime reads them.
+            // The runtime parses these values as hexadecimal.
             "DOTNET_TC_CallCountThreshold=1E",
             "DOTNET_GCgen0size=8000000",
             null,

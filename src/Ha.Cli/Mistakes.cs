@@ -6,14 +6,14 @@ using Ha.Hocon;
 
 namespace Ha.Cli;
 
-/// <summary>What is wrong with a command line, in words of ours: what was written, what was probably meant, and how the
-/// command is called.</summary>
+/// <summary>Turns command line parse errors into messages with a suggested correction and the command's
+/// usage.</summary>
 internal static class Mistakes
 {
-    /// <summary>Most mistakes that are told at once.</summary>
+    /// <summary>The maximum number of errors reported at once.</summary>
     private const int Limit = 3;
 
-    /// <summary>The mistakes and the usage, one line each; never empty.</summary>
+    /// <summary>Returns the error lines, followed by the usage line.</summary>
     public static IReadOnlyList<string> Of(ParseResult parsed)
     {
         var command = parsed.CommandResult.Command;
@@ -42,7 +42,7 @@ internal static class Mistakes
         return [.. lines.Take(Limit), $"usage: {Usage(command)}"];
     }
 
-    /// <summary>How a command is called.</summary>
+    /// <summary>Returns a command's usage line.</summary>
     public static string Usage(Command command)
     {
         var arguments = command.Arguments.Select(argument => argument.Arity.MinimumNumberOfValues == 0
@@ -53,7 +53,7 @@ internal static class Mistakes
         return $"{string.Join(' ', rest.Prepend(name).Append("[options]"))}    more: {name} --help";
     }
 
-    // An option that the command does not have, where it takes any number of words.
+    // Detects an unknown option that the parser accepted as a positional argument.
     private static bool IsOption(Token token) =>
         token is { Type: TokenType.Argument, Value.Length: > 1 } && token.Value.StartsWith('-');
 

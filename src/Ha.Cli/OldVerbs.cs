@@ -1,6 +1,6 @@
 namespace Ha.Cli;
 
-/// <summary>What people type who come from other cluster managers, and what to type here.</summary>
+/// <summary>Maps verbs from pcs and crmsh to the equivalent <c>ha</c> commands, for hints in usage errors.</summary>
 internal static class OldVerbs
 {
     private static readonly (string Old, string New)[] s_verbs =
@@ -25,7 +25,8 @@ internal static class OldVerbs
         ("explain", "ha why RESOURCE"),
     ];
 
-    /// <summary>"; here that is: ...", or nothing.</summary>
+    /// <summary>Returns an error message suffix that names the equivalent command, or an empty string if the verb is
+    /// unknown.</summary>
     public static string Hint(IEnumerable<string> args)
     {
         var first = args.FirstOrDefault(arg => !arg.StartsWith('-'));

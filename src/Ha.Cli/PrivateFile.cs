@@ -2,22 +2,23 @@ using System.Text;
 
 namespace Ha.Cli;
 
-/// <summary>Writes what only its owner may read, such as a configuration with passwords.</summary>
+/// <summary>Writes files that only their owner may read, such as a configuration with passwords.</summary>
 internal static class PrivateFile
 {
     private const UnixFileMode Own = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    /// <summary>Puts a text into a file: all of it or nothing, and never open to others, whatever was there before.
-    /// </summary>
-    /// <returns>Empty, or why it could not be written.</returns>
+    /// <summary>Atomically replaces a file with the given text. The result has mode 0600, regardless of the previous
+    /// file's mode.</summary>
+    /// <returns>An error message, or empty on success.</returns>
     public static string Write(string path, string text) => Write(path, Encoding.UTF8.GetBytes(text));
 
-    /// <summary>The same with bytes.</summary>
+    /// <summary>Atomically replaces a file with the given bytes and mode 0600. Returns an error message, or empty on
+    /// success.</summary>
     public static string Write(string path, byte[] bytes)
     {
         try
         {
-            // A link goes on leading where it led.
+            // Replace a symlink's target, not the link itself.
             var target = new FileInfo(path).LinkTarget is null
                 ? Path.GetFullPath(path)
                 : File.ResolveLinkTarget(path, returnFinalTarget: true)!.FullName;
@@ -56,7 +57,7 @@ internal static class PrivateFile
         }
     }
 
-    // /dev/stdout and pipes are written to, not replaced.
+    // Devices such as /dev/stdout are written in place instead of being replaced.
     private static bool IsDevice(string path) =>
         path.StartsWith("/dev/", StringComparison.Ordinal) || path.StartsWith("/proc/", StringComparison.Ordinal)
         || (File.GetAttributes(path) & FileAttributes.Device) != 0;

@@ -2,6 +2,6 @@ using System.CommandLine;
 
 namespace Ha.Cli;
 
-/// <summary>Runs until it is told to end, and takes the signals itself: how long it needs for an orderly end depends on
-/// what it runs, and nobody cuts it short.</summary>
+/// <summary>A long-running command that handles SIGTERM and SIGINT itself. No forced-exit timeout applies, because a
+/// clean shutdown takes as long as its resources need to stop.</summary>
 internal sealed class ServiceCommand(string name, string description) : Command(name, description);

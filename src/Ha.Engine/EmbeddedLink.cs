@@ -9,17 +9,17 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Engine;
 
-/// <summary>The link over the embedded engine: carries out what <see cref="ViewMachine"/> decides. One thread takes
-/// what comes from wires, program and clock, in its order.</summary>
-/// <param name="self">This node's name, one of the list.</param>
-/// <param name="files">Where the list and the key are.</param>
+/// <summary>The cluster link over the embedded engine. It runs <see cref="ViewMachine"/> and performs its effects. One
+/// thread processes all network, local and timer inputs in order.</summary>
+/// <param name="self">The name of this node, which must be in the node list.</param>
+/// <param name="files">The storage for the node list and the cluster key.</param>
 public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink, IDisposable
 {
-    // A program that has so much waiting is asked to try again; what comes from wires is taken all the same, since TCP
-    // would only lose it later.
+    // The input queue length at which local sends are refused with TryAgain. Network input is always queued, because
+    // pushing back on TCP would only lose it later.
     private const int MostWaiting = 1024;
 
-    // How often the files are looked at: when one is missing, or another one may be there.
+    // How often the files are polled, both to retry after an error and to detect a changed node list.
     private static readonly TimeSpan s_fileInterval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -39,13 +39,14 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
     private TimeSpan _lookedAt;
     private long _stamp;
 
-    /// <summary>Told of what a person should know: a node with another key, a stranger at the door.</summary>
+    /// <summary>Receives warnings for the administrator, such as a node with the wrong key or an unauthenticated
+    /// connection.</summary>
     public Action<string> OnTrouble { get; set; } = static _ => { };
 
-    /// <summary>Told of who is together now.</summary>
+    /// <summary>Receives a description of each new membership.</summary>
     public Action<string> OnView { get; set; } = static _ => { };
 
-    /// <summary>Addresses that the nodes speak from.</summary>
+    /// <summary>The addresses of all nodes in the node list.</summary>
     public IReadOnlyCollection<IPAddress> RingAddresses => _addresses;
 
     private TimeSpan Now => TimeProvider.System.GetElapsedTime(_startedAt);
@@ -127,7 +128,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         }
     }
 
-    // From one start of the engine to its end: why it ended.
+    // Runs the engine until it stops or must restart, and returns the reason.
     private string Run()
     {
         _stamp = files.Stamp;
@@ -148,7 +149,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
             return error;
         }
 
-        // A program that begins anew is another one to the others.
+        // Use a random process ID, so that peers treat each start of the engine as a new member.
         var member = new LinkMember(own.Id, BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)));
         Know(list);
         _mesh = new TlsMesh(MeshOf(member, key), new Ears(this));
@@ -185,7 +186,8 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
             Look();
             foreach (var input in Take())
             {
-                // A view may have broken since the program asked: what it said then is for nobody.
+                // The view may have broken since a multicast was accepted. Drop the message then; the next view starts
+                // a new epoch anyway.
                 state = input switch
                 {
                     ViewInput.Received { Message: EngineMessage.Nodes nodes } => Learn(state, nodes.List),
@@ -244,7 +246,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
             switch (effect)
             {
                 case ViewEffect.Send send:
-                    // The same goes to several nodes.
+                    // Encode a message only once if it goes to several nodes.
                     encoded = ReferenceEquals(encoded.Message, send.Message)
                         ? encoded : (send.Message, EngineCodec.Encode(send.Message));
                     _mesh!.Send(send.To, send.Message, encoded.Bytes);
@@ -268,7 +270,8 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
 
     private static ValueList<uint> NumbersOf(NodeList list) => list.Nodes.Select(node => node.Id).ToValueList();
 
-    // For the membership, from whatever thread.
+    // Sends a membership message to one daemon, or to all nodes if the destination is null. May be called from any
+    // thread.
     private bool Tell(LinkMember? to, EngineMessage message)
     {
         var bytes = EngineCodec.Encode(message);
@@ -287,7 +290,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
             + (others.Count == 0 ? "" : $"; no program answers on {NamesOf(others)}, whose host is up");
     }
 
-    // A person, or a command, may have written another list.
+    // Reloads the node list if an administrator or a command has changed its file.
     private void Look()
     {
         if (Now - _lookedAt < s_fileInterval)

@@ -6,35 +6,35 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Engine;
 
-/// <summary>The nodes of a cluster on the embedded engine, and what all of them must do alike. Whoever has a newer list
-/// hands it on.</summary>
+/// <summary>The node list of the embedded engine, with the settings that must be the same on all nodes. A node with a
+/// newer revision sends it to its peers.</summary>
 public sealed record NodeList
 {
-    /// <summary>The port where nothing is said.</summary>
+    /// <summary>The default TCP port of the engine.</summary>
     public const int DefaultPort = 5490;
 
-    /// <summary>Most nodes of a cluster.</summary>
+    /// <summary>The maximum number of nodes in a cluster.</summary>
     public const int MostNodes = 32;
 
-    /// <summary>Most networks that nodes are on together.</summary>
+    /// <summary>The maximum number of networks, and so of addresses per node.</summary>
     public const int MostNetworks = 4;
 
-    /// <summary>Counts the changes: the higher one holds.</summary>
+    /// <summary>The revision of the list. The highest revision wins.</summary>
     public long Revision { get; init; } = 1;
 
-    /// <summary>Where engines call each other.</summary>
+    /// <summary>The TCP port on which the engines listen.</summary>
     public int Port { get; init; } = DefaultPort;
 
-    /// <summary>How often engines greet each other.</summary>
+    /// <summary>The interval between heartbeats.</summary>
     public TimeSpan Heartbeat { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>How long an engine may be silent before it counts as lost.</summary>
+    /// <summary>How long an engine may be silent before it is considered failed.</summary>
     public TimeSpan LostAfter { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>The highest number that a node ever had: none is given twice.</summary>
+    /// <summary>The highest node ID ever assigned. IDs are never reused.</summary>
     public uint LastId { get; init; }
 
-    /// <summary>The nodes.</summary>
+    /// <summary>The nodes of the cluster.</summary>
     public ValueList<EngineNode> Nodes { get; init; } = [];
 
     internal ViewConfig Patience => new(Heartbeat, LostAfter);
@@ -46,28 +46,28 @@ public sealed record NodeList
         node.Addresses.Select(address => new IPEndPoint(address, Port)).ToValueList();
 }
 
-/// <summary>A node of a cluster on the embedded engine.</summary>
-/// <param name="Id">Its number, which no other node ever had.</param>
-/// <param name="Name">Its name.</param>
-/// <param name="Votes">Its votes; 0 for a node that only carries resources.</param>
-/// <param name="Addresses">Its address on each network.</param>
+/// <summary>A node in the embedded engine's node list.</summary>
+/// <param name="Id">The node's ID, which no other node has ever had.</param>
+/// <param name="Name">The node's name.</param>
+/// <param name="Votes">The node's quorum votes; 0 for a node that only runs resources.</param>
+/// <param name="Addresses">The node's address on each network.</param>
 public sealed record EngineNode(uint Id, string Name, int Votes, ValueList<IPAddress> Addresses);
 
-/// <summary>Where an engine finds what it must know, and keeps what it learns.</summary>
+/// <summary>The engine's storage for the node list and the cluster key.</summary>
 public interface IEngineFiles : IInvitations
 {
-    /// <summary>The nodes.</summary>
-    /// <returns>Null, with a sentence that says what to do, when there are none.</returns>
+    /// <summary>Reads the node list.</summary>
+    /// <returns>Null, with an error message that includes the fix, if there is no valid list.</returns>
     NodeList? ReadNodes(out string error);
 
-    /// <summary>The cluster's key.</summary>
-    /// <returns>Null, with a sentence that says what to do, when there is none.</returns>
+    /// <summary>Reads the cluster key.</summary>
+    /// <returns>Null, with an error message that includes the fix, if there is no valid key.</returns>
     ClusterKey? ReadKey(out string error);
 
-    /// <summary>Keeps a newer list.</summary>
-    /// <returns>Empty, or why it could not be kept.</returns>
+    /// <summary>Saves a newer node list.</summary>
+    /// <returns>An error message; empty on success.</returns>
     string WriteNodes(NodeList list);
 
-    /// <summary>Changes whenever the list may be another one.</summary>
+    /// <summary>A value that changes whenever the stored node list may have changed.</summary>
     long Stamp { get; }
 }

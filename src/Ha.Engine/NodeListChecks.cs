@@ -3,13 +3,13 @@ using System.Net.Sockets;
 
 namespace Ha.Engine;
 
-/// <summary>What a list of nodes must be.</summary>
+/// <summary>Validates the embedded engine's node list.</summary>
 public static class NodeListChecks
 {
     private static readonly TimeSpan s_shortestHeartbeat = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan s_longestSilence = TimeSpan.FromMinutes(1);
 
-    /// <summary>What is wrong with a list; empty for nothing.</summary>
+    /// <summary>Returns the first error in a node list, or an empty string if it is valid.</summary>
     public static string Mistake(NodeList list)
     {
         var nodes = list.Nodes;

@@ -3,9 +3,10 @@ using System.Text;
 
 namespace Ha.Front;
 
-/// <summary>The small program that people and agents call: it starts in a few milliseconds, hands its words to the node
-/// that runs, and becomes the whole program for whatever the node does not answer. As `ha` it does so for the commands
-/// that only look; under the names of Pacemaker's helper commands for all of them.</summary>
+/// <summary>The small native executable that users and agents invoke. It starts in a few milliseconds and forwards its
+/// arguments to the local daemon. If the daemon does not handle the command, it execs the full <c>ha</c> program.
+/// Invoked as <c>ha</c>, it forwards only read-only commands. Invoked under the name of a Pacemaker tool, it forwards
+/// all commands.</summary>
 internal static class FrontCommand
 {
     private const string DefaultSocket = "/run/ha/api.sock";
@@ -13,13 +14,13 @@ internal static class FrontCommand
     private static readonly TimeSpan s_toolTimeout = TimeSpan.FromSeconds(25);
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Runs it and gives the exit code.</summary>
+    /// <summary>Runs the command and returns its exit status.</summary>
     public static int Run(string[] words)
     {
         var name = WholeProgram.CalledAs();
         if (name is not ("ha" or "ha-front"))
         {
-            // It names a file of whoever calls, which is none of the node's business.
+            // CIB_file names a file of the caller, which the daemon must not access on the caller's behalf.
             if (Environment.GetEnvironmentVariable("CIB_file") is { Length: > 0 })
             {
                 return WholeProgram.Become(name, words);
@@ -29,7 +30,8 @@ internal static class FrontCommand
             return Hand(name, "/v1/tool", [name, resource, .. words], words, s_toolTimeout);
         }
 
-        // Who names a socket, or an account's own node, has the whole program look at who answers there.
+        // With HA_SOCKET set (a custom socket or a per-user daemon), run the full program, which verifies who is
+        // listening on the socket.
         return words is ["status" or "why" or "events", ..] or [['[', ..], _]
             && Environment.GetEnvironmentVariable("HA_SOCKET") is null or ""
             ? Hand("ha", "/v1/command", [MayColor() ? "color" : "", .. words], words, s_timeout)
@@ -46,7 +48,7 @@ internal static class FrontCommand
             return TimedOut;
         }
 
-        // "CODE LENGTH", the output, and what goes to the standard error.
+        // The reply is a line "EXIT_CODE STDOUT_LENGTH", followed by the stdout bytes and then the stderr bytes.
         var end = answer.IndexOf((byte)'\n');
         if (end < 0 || Encoding.ASCII.GetString(answer[..end]).Split(' ') is not [var first, var second]
             || !int.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out var code)
@@ -69,7 +71,7 @@ internal static class FrontCommand
         }
         catch (IOException)
         {
-            // Whoever read it has gone, as `head` does.
+            // The reader closed the pipe, as head(1) does.
         }
     }
 

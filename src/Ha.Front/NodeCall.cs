@@ -4,18 +4,18 @@ using System.Text;
 
 namespace Ha.Front;
 
-/// <summary>One request to the node on this host, over its Unix socket.</summary>
+/// <summary>A minimal HTTP client for one request to the local daemon's Unix socket.</summary>
 internal static class NodeCall
 {
     private const int MostBytes = 64 * 1024 * 1024;
 
-    /// <summary>Sends a text and gives the body of the answer.</summary>
-    /// <param name="path">The node's socket.</param>
-    /// <param name="route">Where the text goes.</param>
-    /// <param name="text">What is sent.</param>
-    /// <param name="timeout">How long the node may be silent.</param>
-    /// <param name="isLate">It was silent for longer.</param>
-    /// <returns>Empty when nobody answers, or the answer is a refusal.</returns>
+    /// <summary>Sends a POST request and returns the response body.</summary>
+    /// <param name="path">The path of the daemon's socket.</param>
+    /// <param name="route">The URL path.</param>
+    /// <param name="text">The request body.</param>
+    /// <param name="timeout">The timeout for each send and receive.</param>
+    /// <param name="isLate">Set to true if the timeout expired.</param>
+    /// <returns>Empty if the daemon is unreachable or the status is not 200.</returns>
     public static ReadOnlySpan<byte> Post(string path, string route, string text, TimeSpan timeout, out bool isLate)
     {
         isLate = false;

@@ -3,13 +3,15 @@ using System.Text;
 
 namespace Ha.Front;
 
-/// <summary>The whole program, which lies beside this one.</summary>
+/// <summary>Execs the full <c>ha</c> program, which is installed in the same directory as the front-end
+/// executable.</summary>
 internal static partial class WholeProgram
 {
     private const int BrokenPipe = 13;
     private const int CannotStart = 127;
 
-    /// <summary>The name that this program was called by; .NET's own list has the program's file instead.</summary>
+    /// <summary>Returns the name under which this process was invoked. It is read from /proc, because .NET replaces
+    /// argv[0] with the executable's path.</summary>
     public static string CalledAs()
     {
         var line = File.ReadAllBytes("/proc/self/cmdline").AsSpan();
@@ -17,13 +19,14 @@ internal static partial class WholeProgram
         return Path.GetFileName(Encoding.UTF8.GetString(end < 0 ? line : line[..end]));
     }
 
-    /// <summary>Becomes it: the same process, with the same words.</summary>
-    /// <returns>Only where it cannot be started.</returns>
+    /// <summary>Replaces this process with the full program, passing the same name and arguments.</summary>
+    /// <returns>Returns only if execv fails, with exit status 127.</returns>
     public static int Become(string name, string[] words)
     {
         var path = Path.Combine(Path.GetDirectoryName(Environment.ProcessPath) ?? "/", "ha");
 
-        // The runtime ignores it, and whoever is started afterwards would, too.
+        // Reset SIGPIPE to its default. The .NET runtime ignores the signal, and an ignored signal stays ignored across
+        // exec.
         _ = Signal(BrokenPipe, 0);
         _ = Execute(path, [name, .. words, null]);
         var reason = Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError());

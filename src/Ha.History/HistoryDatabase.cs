@@ -6,27 +6,28 @@ using Npgsql;
 
 namespace Ha.History;
 
-/// <summary>The database of a history. What differs between kinds of them is here.</summary>
+/// <summary>The database that stores the event history. Hides the differences between SQLite, PostgreSQL and
+/// MariaDB.</summary>
 internal abstract class HistoryDatabase
 {
     private const int MaxSetAside = 3;
 
-    /// <summary>Its name for linq2db, which writes to it.</summary>
+    /// <summary>The linq2db provider name, used for writing.</summary>
     public abstract string Provider { get; }
 
-    /// <summary>How whoever writes reaches it.</summary>
+    /// <summary>The connection string for the history writer.</summary>
     public abstract string Connection { get; }
 
-    /// <summary>How it calls bytes of any length.</summary>
+    /// <summary>The SQL type for binary data of any length.</summary>
     public abstract string BytesType { get; }
 
-    /// <summary>Counts tables of the name @name.</summary>
+    /// <summary>The SQL query that counts the tables named @name.</summary>
     protected abstract string TableCount { get; }
 
-    /// <summary>The one that is set.</summary>
-    /// <param name="path">A SQLite file.</param>
-    /// <param name="server">What is used instead; null for none.</param>
-    /// <param name="password">The server's password.</param>
+    /// <summary>Returns the configured database.</summary>
+    /// <param name="path">The path of the SQLite file.</param>
+    /// <param name="server">The database server to use instead of the file; null for none.</param>
+    /// <param name="password">The password for the server.</param>
     public static HistoryDatabase Of(string path, HistoryServer? server, string password) => server switch
     {
         null => new InFile(path),
@@ -34,23 +35,23 @@ internal abstract class HistoryDatabase
         _ => new InMariaDb(server, password),
     };
 
-    /// <summary>The name that a stream has in it.</summary>
+    /// <summary>Returns the stream's persistence ID in this database.</summary>
     public virtual string IdOf(string stream) => stream;
 
-    /// <summary>Opens it.</summary>
-    /// <returns>Null where there is none yet.</returns>
-    /// <exception cref="DbException">It cannot be reached.</exception>
+    /// <summary>Opens a connection.</summary>
+    /// <returns>Null if the database does not exist yet.</returns>
+    /// <exception cref="DbException">The database is unreachable.</exception>
     public abstract DbConnection? Open(bool toWrite = false);
 
-    /// <summary>Makes it ready to be written.</summary>
-    /// <returns>What became of a damaged one; empty when all is well.</returns>
+    /// <summary>Prepares the database for writing.</summary>
+    /// <returns>A message if a corrupt database was moved aside; otherwise empty.</returns>
     public virtual string Prepare() => "";
 
-    /// <summary>It is there, and not whole.</summary>
+    /// <summary>True if the exception means that the database is corrupt.</summary>
     public virtual bool IsDamage(DbException failure) => false;
 
-    /// <summary>Keeps streams under other names, so that new ones can begin.</summary>
-    /// <returns>Where they are.</returns>
+    /// <summary>Renames the stored streams so that new ones can start.</summary>
+    /// <returns>The name under which the old data is kept.</returns>
     public virtual string SetAside(IReadOnlyList<string> streams)
     {
         using var connection = Open(toWrite: true)!;
@@ -68,7 +69,7 @@ internal abstract class HistoryDatabase
         return OldOf(streams[0], number);
     }
 
-    /// <summary>A table is there.</summary>
+    /// <summary>True if the table exists.</summary>
     public bool HasTable(DbConnection connection, string name)
     {
         using var command = connection.CreateCommand();
@@ -181,10 +182,10 @@ internal abstract class HistoryDatabase
     }
 }
 
-/// <summary>Parameters of commands, whatever database they are for.</summary>
+/// <summary>A database-independent helper for setting command parameters.</summary>
 internal static class CommandParameters
 {
-    /// <summary>Sets one, and adds it where it is not there.</summary>
+    /// <summary>Sets a parameter's value, adding the parameter if it does not exist.</summary>
     public static DbCommand With(this DbCommand command, string name, object value)
     {
         if (command.Parameters.Contains(name))

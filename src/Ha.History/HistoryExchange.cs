@@ -2,16 +2,16 @@ using System.Collections.Concurrent;
 
 namespace Ha.History;
 
-/// <summary>Who may be asked.</summary>
-/// <param name="Present">Other nodes that answer now.</param>
-/// <param name="All">All other nodes; none where they are not known yet.</param>
+/// <summary>The nodes that can be asked for missing history.</summary>
+/// <param name="Present">The other nodes that are currently reachable.</param>
+/// <param name="All">All other configured nodes; empty if they are not known yet.</param>
 public sealed record HistoryPeers(IReadOnlyList<string> Present, IReadOnlyList<string> All);
 
-/// <summary>Gets from the other nodes what this one missed, and tells them what they miss: a little at a time, one node
-/// after the other, since nothing in a cluster waits for it.</summary>
+/// <summary>Backfills gaps in this node's history from other nodes, and answers their backfill requests. Transfers are
+/// throttled and use one peer at a time, because no cluster operation depends on them.</summary>
 public sealed class HistoryExchange : IDisposable
 {
-    // A page of items is some 20 KB when it is pressed.
+    // A page of this many items is about 20 KB when compressed.
     private const int MaxItems = 300;
     private const int MaxTextLength = 64 * 1024;
 
@@ -20,7 +20,7 @@ public sealed class HistoryExchange : IDisposable
     private readonly Func<HistoryPeers> _peers;
     private readonly Action<string, byte[]> _post;
 
-    // Of each node its last one: whoever asks again has no use for the answer before.
+    // Only the latest request of each node is kept, because a new request makes the previous answer useless.
     private readonly ConcurrentDictionary<string, HistoryLetter.Question> _questions = new(StringComparer.Ordinal);
     private readonly SemaphoreSlim _asked = new(0);
 
@@ -31,11 +31,11 @@ public sealed class HistoryExchange : IDisposable
     private readonly long _asker = TimeProvider.System.GetUtcNow().Ticks;
     private Expected? _expected;
 
-    /// <summary>Begins.</summary>
+    /// <summary>Starts the background tasks that request and serve history.</summary>
     /// <param name="history">This node's history.</param>
-    /// <param name="pace">How fast.</param>
-    /// <param name="peers">Says who may be asked.</param>
-    /// <param name="post">Sends a letter to a node, which may get lost.</param>
+    /// <param name="pace">The delays and timeouts.</param>
+    /// <param name="peers">Returns the nodes that can be asked.</param>
+    /// <param name="post">Sends a direct message to a node, with no delivery guarantee.</param>
     public HistoryExchange(
         HistoryKeeper history, ExchangePace pace, Func<HistoryPeers> peers, Action<string, byte[]> post)
     {
@@ -45,7 +45,8 @@ public sealed class HistoryExchange : IDisposable
         _ = Task.Run(() => Until(Answer));
     }
 
-    /// <summary>Somebody has come who may know more, or more is missing. Returns at once.</summary>
+    /// <summary>Schedules a backfill attempt, for example after a node joined or a new gap was found. Does not
+    /// block.</summary>
     public void Look()
     {
         if (_look.CurrentCount == 0)
@@ -54,7 +55,7 @@ public sealed class HistoryExchange : IDisposable
         }
     }
 
-    /// <summary>A letter came. Returns at once.</summary>
+    /// <summary>Handles a direct message from another node. Does not block.</summary>
     public void Heard(string from, ReadOnlyMemory<byte> letter)
     {
         switch (HistoryLetterCodec.Decode(letter))
@@ -84,7 +85,7 @@ public sealed class HistoryExchange : IDisposable
         }
         catch (OperationCanceledException)
         {
-            // The node ends.
+            // The daemon is shutting down.
         }
     }
 
@@ -92,7 +93,8 @@ public sealed class HistoryExchange : IDisposable
     {
         while (true)
         {
-            // Somebody may know more who is busy, away, or not yet known to have this version.
+            // Retry while gaps remain: a node with the missing items may be busy, offline, or not yet known to support
+            // this protocol version.
             var isOpen = true;
             try
             {
@@ -105,17 +107,17 @@ public sealed class HistoryExchange : IDisposable
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                // The keeper tells of a disk that fails.
+                // HistoryKeeper reports disk failures.
             }
 
             await _look.WaitAsync(isOpen ? _pace.Retry : Timeout.InfiniteTimeSpan, over).ConfigureAwait(false);
-            // A takeover comes first.
+            // Wait first, so that the backfill does not compete with a failover.
             await Task.Delay(_pace.Calm, TimeProvider.System, over).ConfigureAwait(false);
             _silent.Clear();
         }
     }
 
-    // The latest is what people ask for first.
+    // Picks the next gap and a node to ask. The newest gap comes first, because users query recent history first.
     private (HistoryGap Gap, string Node)? Next()
     {
         var peers = _peers();
@@ -180,7 +182,7 @@ public sealed class HistoryExchange : IDisposable
             }
             catch (TimeoutException)
             {
-                // It was lost, or the other one is busy.
+                // The message was lost or the peer is busy. Retry.
             }
         }
 
@@ -203,7 +205,7 @@ public sealed class HistoryExchange : IDisposable
         }
     }
 
-    // Whoever cannot read now says nothing: another node is asked.
+    // If the history cannot be read right now, send no answer. The requester times out and asks another node.
     private async Task<HistoryLetter.Answer?> AnswerTo(HistoryLetter.Question asked, CancellationToken over)
     {
         var query = new HistoryQuery
@@ -237,7 +239,7 @@ public sealed class HistoryExchange : IDisposable
         }
     }
 
-    // How a node's own disk does is its own story.
+    // Events about this node's own history storage are local and are not shared.
     private static bool IsForAll(HistoryItem item) => item is not PastEvent { Kind: PastEvent.OfHistory };
 
     private sealed record Expected(string From, HistoryLetter.Question Asked)
@@ -247,21 +249,22 @@ public sealed class HistoryExchange : IDisposable
     }
 }
 
-/// <summary>How fast nodes tell each other of the past.</summary>
+/// <summary>The delays and timeouts of the history backfill between nodes.</summary>
 public sealed record ExchangePace
 {
-    /// <summary>From a change of the members until somebody is asked.</summary>
+    /// <summary>The delay between a membership change, or another trigger, and the first request.</summary>
     public TimeSpan Calm { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Between two pages: a whole history of 40 MB takes some minutes.</summary>
+    /// <summary>The delay between two pages. With the default, a full 40 MB history takes a few minutes.</summary>
     public TimeSpan Pause { get; init; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>How long an answer may take.</summary>
+    /// <summary>The timeout for an answer.</summary>
     public TimeSpan Answer { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>How often a question is asked: letters get lost where a replica has something to send.</summary>
+    /// <summary>The number of attempts for each request. Direct messages can be dropped while log replication has data
+    /// to send.</summary>
     public int Tries { get; init; } = 5;
 
-    /// <summary>After how long it is tried again while something is still missing.</summary>
+    /// <summary>The retry interval while gaps remain.</summary>
     public TimeSpan Retry { get; init; } = TimeSpan.FromSeconds(15);
 }

@@ -3,7 +3,7 @@ using Microsoft.Data.Sqlite;
 
 namespace Ha.History;
 
-/// <summary>The file of a history, before anybody writes to it.</summary>
+/// <summary>Creates and checks the SQLite file of the history before the writer uses it.</summary>
 internal static class HistoryFile
 {
     private const int Corrupt = 11;
@@ -13,14 +13,16 @@ internal static class HistoryFile
     private const string Room =
         "CREATE TABLE IF NOT EXISTS room(bytes BLOB); INSERT INTO room VALUES(zeroblob(65536)); DROP TABLE room";
 
-    /// <summary>How it is reached. Connections are kept open by whoever writes, and by nobody after him.</summary>
+    /// <summary>Returns the writer's connection string. It enables pooling, so connections stay open until the writer
+    /// process exits.</summary>
     public static string ConnectionOf(string path) =>
         new SqliteConnectionStringBuilder { DataSource = path, Pooling = true }.ToString();
 
-    /// <summary>Makes it where there is none, and checks it. A damaged one is set aside for people.</summary>
-    /// <returns>What became of a damaged one; empty when all is well.</returns>
-    /// <exception cref="SqliteException">It cannot be read or written now.</exception>
-    /// <exception cref="IOException">The same, of its folder.</exception>
+    /// <summary>Creates the file if necessary and checks its integrity. A corrupt file is renamed and kept for
+    /// inspection.</summary>
+    /// <returns>A message if the file was corrupt; otherwise empty.</returns>
+    /// <exception cref="SqliteException">The file cannot be read or written right now.</exception>
+    /// <exception cref="IOException">The file's directory cannot be accessed.</exception>
     public static string Prepare(string path)
     {
         if (Problem(path) is not { Length: > 0 } problem)
@@ -33,11 +35,11 @@ internal static class HistoryFile
         return $"{path} was damaged ({problem}), and is kept as {place}; a new history begins";
     }
 
-    /// <summary>The file is no database, or not whole.</summary>
+    /// <summary>True if the SQLite error means that the file is corrupt or not a database.</summary>
     public static bool IsDamage(SqliteException failure) => failure.SqliteErrorCode is Corrupt or NotADatabase;
 
-    /// <summary>Gives the file another name, so that a new one can begin.</summary>
-    /// <returns>The name.</returns>
+    /// <summary>Renames the file to PATH.old-N so that a new history can start.</summary>
+    /// <returns>The new path.</returns>
     public static string SetAside(string path)
     {
         var number = Enumerable.Range(1, MaxSetAside).FirstOrDefault(
@@ -68,7 +70,7 @@ internal static class HistoryFile
                 return $"{answer}";
             }
 
-            // Of a full disk Akka says, after a while, that it got no answer.
+            // Do a test write to detect a full disk here. Akka would report it only later, as a timeout.
             command.CommandText = Room;
             command.ExecuteNonQuery();
             return "";

@@ -2,18 +2,19 @@ using System.Text.Json;
 
 namespace Ha.History;
 
-/// <summary>A part of a stream that this node did not see, or has lost.</summary>
+/// <summary>A range of a history stream that this node missed or lost.</summary>
 /// <param name="Stream">The stream's name.</param>
-/// <param name="Above">Items up to this number are not in it.</param>
-/// <param name="Below">Nor are those from this one on.</param>
-/// <param name="Told">Nodes that have told all that they know of it.</param>
+/// <param name="Above">The exclusive lower bound of the missing item numbers.</param>
+/// <param name="Below">The exclusive upper bound of the missing item numbers.</param>
+/// <param name="Told">The nodes that have already sent everything they have for this range.</param>
 public sealed record HistoryGap(string Stream, long Above, long Below, IReadOnlyList<string> Told);
 
-/// <summary>What is missing, in a file beside the database: it is asked for until everybody has been asked.</summary>
-/// <param name="database">The database.</param>
+/// <summary>The list of history gaps, persisted in a file next to the database. A gap stays listed until it is filled
+/// or every node has been asked.</summary>
+/// <param name="database">The path of the database file.</param>
 internal sealed class HistoryGaps(string database)
 {
-    // A node that comes and goes all night asks for a longer part, which costs others a little more.
+    // Beyond this limit, such as on a flapping node, gaps are merged. Peers then send some items that are not needed.
     private const int MaxGaps = 50;
 
     private readonly Lock _gate = new();
@@ -21,8 +22,8 @@ internal sealed class HistoryGaps(string database)
 
     private string Place => database + ".missing";
 
-    /// <summary>All of them, the latest last.</summary>
-    /// <exception cref="IOException">The file cannot be read now.</exception>
+    /// <summary>All gaps, the newest last.</summary>
+    /// <exception cref="IOException">The file cannot be read right now.</exception>
     public IReadOnlyList<HistoryGap> All
     {
         get
@@ -34,8 +35,9 @@ internal sealed class HistoryGaps(string database)
         }
     }
 
-    /// <summary>Adds some. They are on disk before what came after them: nothing else would show them.</summary>
-    /// <exception cref="IOException">They cannot be written now.</exception>
+    /// <summary>Adds gaps and syncs them to disk. Call this before storing later items, because afterward the gap
+    /// cannot be detected again.</summary>
+    /// <exception cref="IOException">The file cannot be written right now.</exception>
     public void Add(IEnumerable<HistoryGap> found)
     {
         var added = found.Where(gap => gap.Below > gap.Above + 1).ToList();
@@ -45,16 +47,14 @@ internal sealed class HistoryGaps(string database)
         }
     }
 
-    /// <summary>A node has told what it knows of one.</summary>
-    /// <param name="gap">The gap.</param>
-    /// <param name="node">The node.</param>
+    /// <summary>Records that a node has sent everything it has for the gap.</summary>
     public void Heard(HistoryGap gap, string node) => Change(all =>
         [.. all.Select(known => IsSame(known, gap) ? known with { Told = [.. known.Told, node] } : known)]);
 
-    /// <summary>Nobody has more to tell of one.</summary>
+    /// <summary>Removes a gap because no node has more items for it.</summary>
     public void Close(HistoryGap gap) => Change(all => [.. all.Where(known => !IsSame(known, gap))]);
 
-    /// <summary>Gives all up.</summary>
+    /// <summary>Removes all gaps without filling them.</summary>
     public void Clear() => Change(_ => []);
 
     private static bool IsSame(HistoryGap one, HistoryGap other) =>
@@ -88,7 +88,7 @@ internal sealed class HistoryGaps(string database)
         }
         catch (JsonException)
         {
-            // Somebody else wrote there: what is missing stays so.
+            // The file is corrupt. Its gaps are forgotten and stay unfilled.
             return [];
         }
     }

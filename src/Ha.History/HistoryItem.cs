@@ -1,70 +1,72 @@
 namespace Ha.History;
 
-/// <summary>What is kept: an event, or a configuration.</summary>
+/// <summary>An item stored in the history: an event, a configuration revision, or a step of the cluster
+/// state.</summary>
 public abstract record HistoryItem
 {
     private protected HistoryItem()
     {
     }
 
-    /// <summary>Its place: what happened later has a higher number. The same number is never kept twice.</summary>
+    /// <summary>The sequence number. Later items have higher numbers, and a stream stores each number only
+    /// once.</summary>
     public required long Number { get; init; }
 
-    /// <summary>When it happened.</summary>
+    /// <summary>The time at which the item happened.</summary>
     public required DateTimeOffset At { get; init; }
 }
 
-/// <summary>Something that happened, in words for people.</summary>
+/// <summary>A cluster event with a human-readable description.</summary>
 public sealed record PastEvent : HistoryItem
 {
-    /// <summary>The kind of events that a node has of its history alone.</summary>
+    /// <summary>The kind of the node-local events about the history storage itself.</summary>
     public const string OfHistory = "history";
 
-    /// <summary>What it is about: config, plan, op, fence, member, ...</summary>
+    /// <summary>The event category: config, plan, op, fence, member and so on.</summary>
     public string Kind { get; init; } = "";
 
-    /// <summary>The transition that it belongs to; empty for none.</summary>
+    /// <summary>The transition that the event belongs to; empty for none.</summary>
     public string Transition { get; init; } = "";
 
-    /// <summary>The node that it is about; empty for none.</summary>
+    /// <summary>The affected node; empty for none.</summary>
     public string Node { get; init; } = "";
 
-    /// <summary>The resource that it is about; empty for none.</summary>
+    /// <summary>The affected resource; empty for none.</summary>
     public string Resource { get; init; } = "";
 
-    /// <summary>One sentence.</summary>
+    /// <summary>The one-sentence description.</summary>
     public string Text { get; init; } = "";
 
-    /// <summary>Who did it; empty where the cluster did it by itself.</summary>
+    /// <summary>The user who caused the event; empty if the cluster acted on its own.</summary>
     public string Who { get; init; } = "";
 
-    /// <summary>The reason that was given; empty for none.</summary>
+    /// <summary>The reason that the user gave; empty for none.</summary>
     public string Why { get; init; } = "";
 }
 
-/// <summary>A configuration that was the cluster's. Its number is that of its revision.</summary>
+/// <summary>A past revision of the cluster configuration. The item's number is the revision number.</summary>
 public sealed record PastRevision : HistoryItem
 {
-    /// <summary>Who made it current; empty where nobody here knows.</summary>
+    /// <summary>The user who applied the revision; empty if unknown on this node.</summary>
     public string Who { get; init; } = "";
 
-    /// <summary>The node where it was done; empty where nobody here knows.</summary>
+    /// <summary>The node on which the revision was applied; empty if unknown on this node.</summary>
     public string From { get; init; } = "";
 
-    /// <summary>The reason that was given; empty for none.</summary>
+    /// <summary>The reason that the user gave; empty for none.</summary>
     public string Why { get; init; } = "";
 
-    /// <summary>The configuration, as its owner writes it.</summary>
+    /// <summary>The serialized configuration, which is opaque to the history.</summary>
     public byte[] Content { get; init; } = [];
 }
 
-/// <summary>A step of the cluster's whole state. From one that is whole, those after it lead to any later moment.
-/// </summary>
+/// <summary>A snapshot of the full cluster state, or one change to it. Replaying the changes after a snapshot
+/// reconstructs any later state.</summary>
 public sealed record PastStep : HistoryItem
 {
-    /// <summary>The content is the state itself; otherwise it is the next change to it.</summary>
+    /// <summary>True if the content is a snapshot; false if it is a change.</summary>
     public bool IsWhole { get; init; }
 
-    /// <summary>The state or the change, as its owner writes it.</summary>
+    /// <summary>The serialized snapshot or change, which is opaque to the history.</summary>
     public byte[] Content { get; init; } = [];
 }

@@ -1,11 +1,11 @@
 namespace Ha.History;
 
-/// <summary>Keeps what happened on a node. It is never in the way: a thread of its own fetches what is new, and puts it
-/// aside; now and then all that lies there goes into the database. A disk that fails is told of once, and tried again.
-/// </summary>
+/// <summary>Persists a node's history without blocking the daemon. A background thread fetches new items and appends
+/// them to a spool file, which is periodically flushed to the database. A storage failure is reported once and then
+/// retried.</summary>
 public sealed class HistoryKeeper : IDisposable
 {
-    // A node that ends does not wait for a disk that hangs.
+    // Shutdown waits at most this long for the thread, in case the disk hangs.
     private static readonly TimeSpan s_endTimeout = TimeSpan.FromSeconds(2);
 
     private readonly HistorySettings _settings;
@@ -22,12 +22,12 @@ public sealed class HistoryKeeper : IDisposable
     private long _triedAt = TimeProvider.System.GetTimestamp();
     private string _trouble = "";
 
-    /// <summary>Begins.</summary>
-    /// <param name="settings">Where and how.</param>
-    /// <param name="streams">What is kept.</param>
-    /// <param name="keep">Has an order carried out, by <see cref="HistoryWriter"/> in a process of its own; waits for
-    /// it no longer when the node ends.</param>
-    /// <param name="tell">Hears of trouble, and of its end; from another thread.</param>
+    /// <summary>Starts the background thread.</summary>
+    /// <param name="settings">The storage location and the intervals.</param>
+    /// <param name="streams">The streams to persist.</param>
+    /// <param name="keep">Runs <see cref="HistoryWriter"/> in a separate process. Stops waiting for it when the daemon
+    /// shuts down.</param>
+    /// <param name="tell">Receives storage failure and recovery messages. Called on the background thread.</param>
     public HistoryKeeper(
         HistorySettings settings, IReadOnlyList<HistoryStream> streams,
         Func<KeepOrder, CancellationToken, KeepResult> keep, Action<HistoryNews> tell)
@@ -39,19 +39,21 @@ public sealed class HistoryKeeper : IDisposable
         _thread.Start();
     }
 
-    /// <summary>What this node did not see.</summary>
+    /// <summary>The ranges of history that this node is missing.</summary>
     internal HistoryGaps Gaps => _gaps;
 
-    /// <summary>Knows what is there and what is not: before that it is no use to others.</summary>
+    /// <summary>True once the stored items and the gaps are known. Until then, backfill requests from other nodes are
+    /// not answered.</summary>
     internal bool IsReady { get; private set; }
 
-    /// <summary>Is called when there is more of that; from another thread.</summary>
+    /// <summary>Called on the background thread when a new gap is found.</summary>
     internal Action Missed { get; set; } = static () => { };
 
-    /// <summary>There is something new. Returns at once.</summary>
+    /// <summary>Signals that new items are available. Does not block.</summary>
     public void Happened() => _happened.Set();
 
-    /// <summary>Looks into the past of one stream.</summary>
+    /// <summary>Queries one stream. If the database fails or times out, returns the spooled items and the
+    /// error.</summary>
     public async Task<HistoryAnswer> Read(string stream, HistoryQuery query, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -78,11 +80,11 @@ public sealed class HistoryKeeper : IDisposable
         return new HistoryAnswer(HistoryReader.Read(null, waiting, told, stream, query, cancel), trouble);
     }
 
-    /// <summary>How many items of a stream are kept.</summary>
+    /// <summary>Returns the number of items that are retained for a stream.</summary>
     internal long LimitOf(string stream) => _streams.FirstOrDefault(one => one.Name == stream)?.Limit ?? 0;
 
-    /// <summary>Adds what another node told.</summary>
-    /// <exception cref="IOException">It cannot be written now.</exception>
+    /// <summary>Spools items that were backfilled from another node.</summary>
+    /// <exception cref="IOException">The spool cannot be written right now.</exception>
     internal void Learn(string stream, IReadOnlyList<HistoryItem> items)
     {
         if (items.Count > 0 && _streams.FirstOrDefault(one => one.Name == stream) is { } known)
@@ -93,7 +95,7 @@ public sealed class HistoryKeeper : IDisposable
         }
     }
 
-    /// <summary>Puts aside what is left, where that is quick, and ends.</summary>
+    /// <summary>Stops the background thread, giving it a short time to spool the remaining items.</summary>
     public void Dispose()
     {
         _over.Cancel();
@@ -105,7 +107,7 @@ public sealed class HistoryKeeper : IDisposable
         while (!_over.IsCancellationRequested)
         {
             WaitHandle.WaitAny([_over.Token.WaitHandle, _happened], TimeToWait());
-            // What belongs together mostly comes together.
+            // Wait briefly, so that a burst of related items is written in one batch.
             _over.Token.WaitHandle.WaitOne(_settings.WriteDelay);
             var trouble = Try(PutAside);
             if (trouble.Length > 0)
@@ -188,7 +190,7 @@ public sealed class HistoryKeeper : IDisposable
         _triedAt = TimeProvider.System.GetTimestamp();
         if (result.Note.Length > 0)
         {
-            // What was there before is lost.
+            // The writer found a corrupt database and started a new one, so record all earlier items as a gap.
             Miss(_streams.Select(stream => new HistoryGap(
                 stream.Name, 0, HistorySpool.Read(_spool.Taken, stream.Name).FirstOrDefault()?.Number
                     ?? _last.GetValueOrDefault(stream.Name) + 1, [])));
@@ -228,7 +230,8 @@ public sealed class HistoryKeeper : IDisposable
         }
     }
 
-    // The log has fewer changes than the history knows: it is that of another cluster.
+    // Called when the history has higher numbers than the replicated log, which means that it belongs to an earlier
+    // cluster.
     private void BeginAnew()
     {
         Keep();

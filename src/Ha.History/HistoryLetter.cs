@@ -4,36 +4,38 @@ using System.Text.Json;
 
 namespace Ha.History;
 
-/// <summary>What nodes write to each other about their pasts.</summary>
+/// <summary>A direct message of the history backfill protocol between nodes.</summary>
 internal abstract record HistoryLetter
 {
     private HistoryLetter()
     {
     }
 
-    /// <summary>What happened there?</summary>
-    /// <param name="Asker">Number of the program that asks: one that is started anew expects no late answers.</param>
-    /// <param name="Stream">In this stream.</param>
-    /// <param name="Above">Above this number.</param>
-    /// <param name="Below">And below this one.</param>
+    /// <summary>A request for a range of items.</summary>
+    /// <param name="Asker">Identifies the requesting daemon's incarnation, so that a restarted daemon ignores late
+    /// answers.</param>
+    /// <param name="Stream">The stream's name.</param>
+    /// <param name="Above">The exclusive lower bound of the item numbers.</param>
+    /// <param name="Below">The exclusive upper bound of the item numbers.</param>
     public sealed record Question(long Asker, string Stream, long Above, long Below) : HistoryLetter;
 
-    /// <summary>The newest items of the part that was asked for, as many as fit.</summary>
-    /// <param name="Asked">The question.</param>
-    /// <param name="From">Nothing is left out of what has a higher number than this.</param>
-    /// <param name="IsWhole">The sender misses nothing of it itself: nobody else has to be asked.</param>
-    /// <param name="Items">Oldest first.</param>
+    /// <summary>The newest items of the requested range, as many as fit into one message.</summary>
+    /// <param name="Asked">The request being answered.</param>
+    /// <param name="From">The answer contains all of the sender's items in the range above this number.</param>
+    /// <param name="IsWhole">True if the sender has no gaps in the range, so that no other node needs to be
+    /// asked.</param>
+    /// <param name="Items">The items, oldest first.</param>
     public sealed record Answer(Question Asked, long From, bool IsWhole, IReadOnlyList<HistoryItem> Items)
         : HistoryLetter;
 }
 
-/// <summary>Letters as bytes: pressed JSON, with the items as they stand on disk.</summary>
+/// <summary>Encodes history backfill messages as Brotli-compressed JSON, with the items in their on-disk
+/// format.</summary>
 internal static class HistoryLetterCodec
 {
-    /// <summary>More than this is in no letter, however well it is pressed.</summary>
+    /// <summary>The maximum decompressed size of a message, which guards against decompression bombs.</summary>
     private const int MaxBytes = 4 * 1024 * 1024;
 
-    /// <summary>The letter in bytes.</summary>
     public static byte[] Encode(HistoryLetter letter)
     {
         var sheet = letter switch
@@ -53,8 +55,9 @@ internal static class HistoryLetterCodec
         return bytes.ToArray();
     }
 
-    /// <summary>Reads a letter from bytes that another node sent.</summary>
-    /// <returns>Null for anything else. Items that only a later version knows are left out.</returns>
+    /// <summary>Decodes a message received from another node.</summary>
+    /// <returns>Null if the bytes are not a valid message. Items in a format from a newer version are
+    /// skipped.</returns>
     public static HistoryLetter? Decode(ReadOnlyMemory<byte> bytes)
     {
         try
@@ -101,6 +104,6 @@ internal static class HistoryLetterCodec
         ? ItemCodec.Decode(line[..end], Encoding.UTF8.GetBytes(line[(end + 1)..])) : null;
 }
 
-/// <summary>A letter as JSON has it; without lines it is a question.</summary>
+/// <summary>The JSON form of a history backfill message. <c>Lines</c> is null in a request.</summary>
 internal sealed record LetterSheet(
     long Asker, string? Stream, long Above, long Below, long From, bool IsWhole, IReadOnlyList<string>? Lines);

@@ -2,14 +2,15 @@ using System.Text.Json;
 
 namespace Ha.History;
 
-/// <summary>How far a database on a server has each stream: so a node that starts while that is away knows what is new.
-/// </summary>
-/// <param name="database">The file's name without its ending; null where the database itself is as near.</param>
+/// <summary>A local file that caches the last item number written to a database server for each stream. With it, a
+/// daemon that starts while the server is down still knows which items are new.</summary>
+/// <param name="database">The base path of the file; null if the database is a local file, which needs no
+/// cache.</param>
 internal sealed class HistoryMarks(string? database)
 {
     private string Place => database + ".last";
 
-    /// <summary>The last number of a stream; null where nobody noted it.</summary>
+    /// <summary>Returns the last item number of a stream; null if none is recorded.</summary>
     public long? Find(string stream)
     {
         if (database is null || !File.Exists(Place))
@@ -24,13 +25,13 @@ internal sealed class HistoryMarks(string? database)
         }
         catch (JsonException)
         {
-            // Half written, or not by us: the database knows it, too.
+            // The file is truncated or corrupt. The caller falls back to the database.
             return null;
         }
     }
 
-    /// <summary>Notes them.</summary>
-    /// <exception cref="IOException">That cannot be written now.</exception>
+    /// <summary>Stores the last item number of each stream.</summary>
+    /// <exception cref="IOException">The file cannot be written right now.</exception>
     public void Set(Dictionary<string, long> last)
     {
         if (database is not null)

@@ -2,13 +2,15 @@ using System.Data.Common;
 
 namespace Ha.History;
 
-/// <summary>Looks into a history with a few statements: whoever only asks is spared what writing needs.</summary>
+/// <summary>Queries the history with plain SQL, so that reading does not load Akka.Persistence, which only the writer
+/// needs.</summary>
 internal static class HistoryReader
 {
-    // Items are in the order of their numbers; their times may be a little out of order, as clocks are set.
+    // Items are ordered by number, but clock adjustments can put their timestamps slightly out of order. So the scan
+    // ends only after this many consecutive items outside the range.
     private const int ItemsBeyond = 1000;
 
-    // Some databases send all that a statement finds, whoever reads it or not.
+    // Queries are paged, because some databases send the whole result set even if it is not read.
     private const int RowsAtOnce = 1000;
 
     private const string Kept =
@@ -25,14 +27,14 @@ internal static class HistoryReader
         ORDER BY number DESC LIMIT @rows
         """;
 
-    /// <summary>What fits, the oldest first.</summary>
-    /// <param name="database">The database; null to leave it out.</param>
-    /// <param name="waiting">Newer items that are not in it, or on their way: read before this is called, so that none
-    /// is in neither.</param>
-    /// <param name="told">The same of what other nodes told, in any order.</param>
-    /// <param name="stream">Its name.</param>
-    /// <param name="query">What is wanted.</param>
-    /// <param name="cancel">Ends the search.</param>
+    /// <summary>Returns the matching items, oldest first.</summary>
+    /// <param name="database">The database; null to search only the spooled items.</param>
+    /// <param name="waiting">The spooled items. Read them before calling this method, so that an item being moved into
+    /// the database is not missed.</param>
+    /// <param name="told">The spooled items that were backfilled from other nodes, in any order.</param>
+    /// <param name="stream">The stream's name.</param>
+    /// <param name="query">The filter.</param>
+    /// <param name="cancel">Cancels the search.</param>
     /// <exception cref="DbException">The database cannot be read.</exception>
     public static IReadOnlyList<HistoryItem> Read(
         HistoryDatabase? database, IReadOnlyList<HistoryItem> waiting, IReadOnlyList<HistoryItem> told, string stream,
@@ -69,8 +71,8 @@ internal static class HistoryReader
         return [.. found];
     }
 
-    /// <summary>The highest number of a stream that the node saw itself; 0 where there is none, or the database is
-    /// damaged: whoever writes it next finds that, too, and begins a new one.</summary>
+    /// <summary>Returns the highest item number that this node recorded itself. Returns 0 if there is none or the
+    /// database is corrupt; the next write detects the corruption and starts a new database.</summary>
     public static long LastNumber(HistoryDatabase database, IReadOnlyList<HistoryItem> waiting, string stream)
     {
         try
@@ -85,7 +87,8 @@ internal static class HistoryReader
         }
     }
 
-    /// <summary>The lowest number of a stream that has as many items as are kept; 0 where it has fewer.</summary>
+    /// <summary>Returns the lowest item number of a stream that has reached its retention limit; 0 if the stream is
+    /// below the limit.</summary>
     public static long OldestOfFull(HistoryDatabase database, string stream, long limit)
     {
         using var connection = database.Open();
@@ -108,8 +111,8 @@ internal static class HistoryReader
             ? Rows(database, connection, "journal", Kept, stream, first + 1, 1).FirstOrDefault()?.Number ?? 0 : 0;
     }
 
-    // Two rows of items, each with falling numbers, as one. Of two with the same number the fuller one comes first, and
-    // counts.
+    // Merges two sequences sorted by descending number. On a tie, the more complete item comes first, and the caller
+    // skips the other.
     private static IEnumerable<HistoryItem> Merge(IEnumerable<HistoryItem> one, IEnumerable<HistoryItem> other)
     {
         using var left = one.GetEnumerator();
@@ -136,7 +139,8 @@ internal static class HistoryReader
             database, connection, "journal", Kept, stream,
             below == long.MaxValue ? below : PlaceOf(database, connection, stream, below));
 
-    // Numbers rise with places: half of what is left is left out each time.
+    // Binary search for the exclusive upper bound of the journal sequence numbers whose items are numbered below
+    // "below". Item numbers increase with sequence numbers.
     private static long PlaceOf(HistoryDatabase? database, DbConnection? connection, string stream, long below)
     {
         if (database is null || connection is null || !database.HasTable(connection, "journal"))
@@ -157,7 +161,7 @@ internal static class HistoryReader
         return low + 1;
     }
 
-    // Statements of this shape: a place, the form, and the item; falling places.
+    // Runs a paged query that selects a sort key, a format and an encoded item, in descending key order.
     private static IEnumerable<HistoryItem> Rows(
         HistoryDatabase? database, DbConnection? connection, string table, string text, string stream, long below,
         int most = int.MaxValue)
@@ -180,7 +184,7 @@ internal static class HistoryReader
                 for (; reader.Read(); rows++)
                 {
                     below = reader.GetInt64(0);
-                    // Whoever changed it by hand may have left anything there.
+                    // Skip rows that cannot be decoded, for example after a manual edit.
                     if (reader.GetValue(1) is string form && reader.GetValue(2) is byte[] bytes
                         && ItemCodec.Decode(form, bytes) is { } item)
                     {
@@ -194,7 +198,7 @@ internal static class HistoryReader
                 yield return item;
             }
 
-            // What a later version wrote may hide what is below it.
+            // If a page had no decodable row, such as rows from a newer version, continue with the next page.
             isMore = rows == Math.Min(most, RowsAtOnce) && (most == int.MaxValue || page.Count == 0);
         }
     }

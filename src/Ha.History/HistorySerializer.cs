@@ -6,14 +6,14 @@ using Akka.Serialization;
 
 namespace Ha.History;
 
-/// <summary>How items stand on disk: JSON that any tool can read, under the name and version of its form.</summary>
+/// <summary>The on-disk encoding of history items: plain JSON, tagged with a format name and version.</summary>
 internal static class ItemCodec
 {
     private const string Event = "event/1";
     private const string Revision = "revision/1";
     private const string Step = "step/1";
 
-    /// <summary>Name and version of an item's form.</summary>
+    /// <summary>Returns the item's format name and version, such as "event/1".</summary>
     public static string FormOf(HistoryItem item) => item switch
     {
         PastEvent => Event,
@@ -22,7 +22,7 @@ internal static class ItemCodec
         _ => throw new ArgumentException($"{item.GetType().Name} is not kept", nameof(item)),
     };
 
-    /// <summary>The item in that form: one line.</summary>
+    /// <summary>Encodes an item as a single line of JSON.</summary>
     public static byte[] Encode(HistoryItem item) => item switch
     {
         PastEvent one => JsonSerializer.SerializeToUtf8Bytes(one, ItemJson.Kept.PastEvent),
@@ -31,8 +31,8 @@ internal static class ItemCodec
         _ => throw new ArgumentException($"{item.GetType().Name} is not kept", nameof(item)),
     };
 
-    /// <summary>Reads an item.</summary>
-    /// <returns>Null for what is damaged, or was written by a later version of this program: it hides nothing of the
+    /// <summary>Decodes an item.</summary>
+    /// <returns>Null if it is corrupt or has a format from a newer version, so that the caller can skip it and read the
     /// rest.</returns>
     public static HistoryItem? Decode(string form, ReadOnlySpan<byte> bytes)
     {
@@ -53,10 +53,11 @@ internal static class ItemCodec
     }
 }
 
-/// <summary>The same for Akka: no name of a type gets into the database.</summary>
+/// <summary>The Akka serializer for history items. It uses <c>ItemCodec</c>, so that no .NET type names are stored in
+/// the database.</summary>
 public sealed class HistorySerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
-    /// <summary>Stands beside each item, and must never change.</summary>
+    /// <summary>The serializer ID. It is stored with every item and must never change.</summary>
     public override int Identifier => 7420;
 
     /// <inheritdoc/>
@@ -70,7 +71,7 @@ public sealed class HistorySerializer(ExtendedActorSystem system) : SerializerWi
         ItemCodec.Decode(manifest, bytes) ?? throw new ArgumentException($"'{manifest}' cannot be read", nameof(manifest));
 }
 
-/// <summary>JSON of the items.</summary>
+/// <summary>The source-generated JSON context for history data.</summary>
 [JsonSerializable(typeof(PastEvent))]
 [JsonSerializable(typeof(PastRevision))]
 [JsonSerializable(typeof(PastStep))]
@@ -79,7 +80,8 @@ public sealed class HistorySerializer(ExtendedActorSystem system) : SerializerWi
 [JsonSerializable(typeof(Dictionary<string, long>))]
 internal sealed partial class ItemJson : JsonSerializerContext
 {
-    /// <summary>Letters of all languages stand there as they are: nothing but a database gets it.</summary>
+    /// <summary>The instance for stored data. Non-ASCII characters are not escaped, which is safe because the JSON is
+    /// never embedded in HTML.</summary>
     public static ItemJson Kept { get; } = new(new JsonSerializerOptions(JsonSerializerDefaults.Web)
     {
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault,

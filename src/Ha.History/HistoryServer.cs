@@ -3,20 +3,21 @@ using Npgsql;
 
 namespace Ha.History;
 
-/// <summary>A database on a server in which nodes keep their histories.</summary>
-/// <param name="Address">Such as postgresql://USER@HOST/DATABASE, as <see cref="Wrong"/> takes it.</param>
-/// <param name="Owner">The node: several share a database.</param>
+/// <summary>A PostgreSQL or MariaDB database in which nodes store their histories.</summary>
+/// <param name="Address">A URL such as postgresql://USER@HOST/DATABASE, as validated by <see cref="Wrong"/>.</param>
+/// <param name="Owner">The name of this node, which separates its data from that of other nodes in the same
+/// database.</param>
 public sealed record HistoryServer(Uri Address, string Owner)
 {
     private const string Postgres = "postgresql";
     private const string MariaDb = "mariadb";
     private const string ModeKey = "?sslmode=";
 
-    // A keeper has a thread that waits; a person does not wait so long.
+    // The timeouts suit the background writer. Interactive queries have their own overall timeout.
     private const int ConnectSeconds = 5;
     private const int CommandSeconds = 60;
 
-    // The same in the words of both libraries.
+    // The sslmode values, and at the same indexes their equivalents in Npgsql and MySqlConnector.
     private static readonly string[] s_sslModes = ["disable", "prefer", "require", "verify-full"];
 
     private static readonly SslMode[] s_ofPostgres =
@@ -25,10 +26,10 @@ public sealed record HistoryServer(Uri Address, string Owner)
     private static readonly MySqlSslMode[] s_ofMariaDb =
         [MySqlSslMode.Disabled, MySqlSslMode.Preferred, MySqlSslMode.Required, MySqlSslMode.VerifyFull];
 
-    /// <summary>It speaks PostgreSQL; otherwise MariaDB.</summary>
+    /// <summary>True for PostgreSQL; false for MariaDB.</summary>
     public bool IsPostgres => Address.Scheme == Postgres;
 
-    /// <summary>Why a text is no address of a database; null where it is one.</summary>
+    /// <summary>Returns the reason why the text is not a valid database URL; null if it is valid.</summary>
     public static string? Wrong(string text) =>
         !Uri.TryCreate(text, UriKind.Absolute, out var address) || address.Scheme is not (Postgres or MariaDb)
             || address.Host.Length == 0 || address.UserInfo.Length == 0 || address.AbsolutePath.Trim('/').Length == 0
@@ -40,9 +41,9 @@ public sealed record HistoryServer(Uri Address, string Owner)
             ? $"ends in '{address.Query}'; write {ModeKey} and one of {string.Join(", ", s_sslModes)}, or nothing"
         : null;
 
-    /// <summary>How it is reached.</summary>
+    /// <summary>Returns the connection string.</summary>
     /// <param name="password">The password; empty for none.</param>
-    /// <param name="isPooled">Connections are kept for the next one who asks.</param>
+    /// <param name="isPooled">True to enable connection pooling.</param>
     internal string ConnectionOf(string password, bool isPooled)
     {
         var user = Uri.UnescapeDataString(Address.UserInfo);

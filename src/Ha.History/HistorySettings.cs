@@ -2,44 +2,45 @@ using System.Text;
 
 namespace Ha.History;
 
-/// <summary>Where a node's history is, and how it is written.</summary>
-/// <param name="Path">The database: a SQLite file. What is not in it yet lies beside it.</param>
+/// <summary>The storage location and write intervals of a node's history.</summary>
+/// <param name="Path">The path of the SQLite file. The spool files are stored next to it.</param>
 public sealed record HistorySettings(string Path)
 {
-    /// <summary>The database on a server that is used instead of the file; null for none.</summary>
+    /// <summary>The database server to use instead of the file; null for none.</summary>
     public HistoryServer? Server { get; init; }
 
-    /// <summary>Looks up its password; says instead why there is none. Each time anew: it may have been changed.
-    /// </summary>
+    /// <summary>Returns the server's password, or an error. Called each time the database is used, because the password
+    /// may have changed.</summary>
     public Func<(string Error, string Secret)> Password { get; init; } = static () => ("", "");
 
-    /// <summary>How long an item waits for others, in memory alone: a takeover is over by then, and is not held up by
-    /// the writing. What a node loses so when it dies, the others tell it.</summary>
+    /// <summary>How long new items stay only in memory before they are spooled, so that the write does not slow down a
+    /// failover. Items lost in a crash during this time are backfilled from other nodes.</summary>
     public TimeSpan WriteDelay { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>How often at most the database is written: that takes more than a second of a core.</summary>
+    /// <summary>The interval at which the spool is flushed to the database, unless it grows large first. Each flush
+    /// costs more than a second of CPU time.</summary>
     public TimeSpan KeepInterval { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>How long after a failure it is tried again.</summary>
+    /// <summary>The retry interval after a storage failure.</summary>
     public TimeSpan RetryInterval { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>How long somebody who asks is kept waiting.</summary>
+    /// <summary>The timeout for a history query.</summary>
     public TimeSpan AnswerTimeout { get; init; } = TimeSpan.FromSeconds(8);
 }
 
-/// <summary>What is to be put into the database.</summary>
-/// <param name="Path">The database.</param>
-/// <param name="Spool">A file with the items.</param>
-/// <param name="Limits">How many items of each stream are kept: older ones are deleted.</param>
+/// <summary>A request to the history writer process to flush a spool file into the database.</summary>
+/// <param name="Path">The path of the SQLite file.</param>
+/// <param name="Spool">The path of the spool file with the items.</param>
+/// <param name="Limits">The number of items to retain for each stream. Older items are deleted.</param>
 public sealed record KeepOrder(string Path, string Spool, IReadOnlyDictionary<string, long> Limits)
 {
-    /// <summary>The database on a server that is used instead of the file; null for none.</summary>
+    /// <summary>The database server to use instead of the file; null for none.</summary>
     public HistoryServer? Server { get; init; }
 
-    /// <summary>Its password.</summary>
+    /// <summary>The password for the database server.</summary>
     public string Password { get; init; } = "";
 
-    // No password gets into a text.
+    // Keeps the password out of the record's ToString output.
     private bool PrintMembers(StringBuilder text)
     {
         text.Append(Server?.Address.ToString() ?? Path);
@@ -47,7 +48,7 @@ public sealed record KeepOrder(string Path, string Spool, IReadOnlyDictionary<st
     }
 }
 
-/// <summary>How that went.</summary>
-/// <param name="Trouble">Why it could not be done; empty when it is.</param>
-/// <param name="Note">What else is worth telling; empty for nothing.</param>
+/// <summary>The result of a history writer run.</summary>
+/// <param name="Trouble">The error; empty on success.</param>
+/// <param name="Note">A message for the user, such as that a corrupt database was moved aside; empty for none.</param>
 public sealed record KeepResult(string Trouble, string Note);

@@ -2,35 +2,38 @@ using System.Text;
 
 namespace Ha.History;
 
-/// <summary>Items on their way into the database: a line for each, with its stream, its form and itself.</summary>
-/// <param name="database">The database; the files lie beside it.</param>
+/// <summary>Buffers history items in files until they are flushed to the database. Each line holds a stream name, a
+/// format and the item's JSON.</summary>
+/// <param name="database">The path of the database file. The spool files are stored next to it.</param>
 internal sealed class HistorySpool(string database)
 {
-    /// <summary>More is not written while nobody empties it.</summary>
+    /// <summary>The maximum size of the spool file. Appends fail until it is flushed.</summary>
     public const long MaxBytes = 16 * 1024 * 1024;
 
     private const UnixFileMode Own = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    // Between moving a file and reading it: nothing is seen twice, or not at all.
+    // Serializes reads with renames, so that a reader neither misses an item nor sees it twice.
     private readonly Lock _gate = new();
 
-    /// <summary>Under which name items of a stream lie here that other nodes told.</summary>
+    /// <summary>Returns the spool's stream name for the items of a stream that were backfilled from other
+    /// nodes.</summary>
     public static string ToldOf(string stream) => $"told/{stream}";
 
-    /// <summary>Where new items go.</summary>
+    /// <summary>The file to which new items are appended.</summary>
     private string New => database + ".new";
 
-    /// <summary>What is being put into the database.</summary>
+    /// <summary>The file that is being flushed to the database.</summary>
     public string Taken => database + ".taken";
 
-    /// <summary>So much waits that it has to go into the database now.</summary>
+    /// <summary>True if the spool is large enough to need an immediate flush.</summary>
     public bool IsLarge => new FileInfo(New) is { Exists: true, Length: > MaxBytes / 8 };
 
-    /// <summary>Nothing waits.</summary>
+    /// <summary>True if no items are waiting to be flushed.</summary>
     public bool IsEmpty => !File.Exists(New) && !File.Exists(Taken);
 
-    /// <summary>Adds items. Not synced: a history takes no turns at the disk from those who vote.</summary>
-    /// <exception cref="IOException">They cannot be written now.</exception>
+    /// <summary>Appends items without fsync, so that the history does not compete for the disk with the replicated
+    /// log.</summary>
+    /// <exception cref="IOException">The spool cannot be written right now.</exception>
     public void Append(string stream, IReadOnlyList<HistoryItem> items)
     {
         using var bytes = new MemoryStream();
@@ -65,14 +68,15 @@ internal sealed class HistorySpool(string database)
             }
             catch (IOException)
             {
-                // No half a line stays.
+                // Remove the partially written line.
                 file.SetLength(length);
                 throw;
             }
         }
     }
 
-    /// <summary>Has all that is new ready to be put into the database.</summary>
+    /// <summary>Renames the file of new items to <see cref="Taken"/> for flushing, unless the file of an earlier flush
+    /// is still there.</summary>
     public void Take()
     {
         lock (_gate)
@@ -84,7 +88,7 @@ internal sealed class HistorySpool(string database)
         }
     }
 
-    /// <summary>What was taken is in the database.</summary>
+    /// <summary>Deletes <see cref="Taken"/> after a successful flush.</summary>
     public void Drop()
     {
         lock (_gate)
@@ -93,7 +97,7 @@ internal sealed class HistorySpool(string database)
         }
     }
 
-    /// <summary>Gives all up.</summary>
+    /// <summary>Discards all spooled items.</summary>
     public void Clear()
     {
         lock (_gate)
@@ -103,7 +107,7 @@ internal sealed class HistorySpool(string database)
         }
     }
 
-    /// <summary>What waits of a stream, in order.</summary>
+    /// <summary>Returns the spooled items of a stream, in the order written.</summary>
     public IReadOnlyList<HistoryItem> Read(string stream)
     {
         lock (_gate)
@@ -112,7 +116,7 @@ internal sealed class HistorySpool(string database)
         }
     }
 
-    /// <summary>The items of a stream in one file.</summary>
+    /// <summary>Returns the items of a stream in one spool file.</summary>
     public static IEnumerable<HistoryItem> Read(string path, string stream)
     {
         if (!File.Exists(path))

@@ -1,46 +1,50 @@
 namespace Ha.History;
 
-/// <summary>One kind of items, and where new ones come from.</summary>
-/// <param name="Name">Its name in the database.</param>
-/// <param name="Limit">How many are kept: older ones are deleted.</param>
-/// <param name="After">Items with a number above this one, oldest first. Quick, and from any thread.</param>
-/// <param name="Newest">No item has a higher number: a history that has one belongs to another cluster.</param>
+/// <summary>A stream of history items of one kind, and the source of its new items.</summary>
+/// <param name="Name">The stream's name in the database.</param>
+/// <param name="Limit">The number of items to retain. Older items are deleted.</param>
+/// <param name="After">Returns the items with a number above the given one, oldest first. Must be fast and
+/// thread-safe.</param>
+/// <param name="Newest">Returns the highest number that an item can have at present. A stored history with a higher
+/// number belongs to another cluster.</param>
 public sealed record HistoryStream(
     string Name, long Limit, Func<long, IReadOnlyList<HistoryItem>> After, Func<long> Newest)
 {
-    /// <summary>What is missing between the last number that was kept and new items; of any stream.</summary>
+    /// <summary>Returns the gaps between the last stored number and the given new items. The gaps may belong to any
+    /// stream.</summary>
     public Func<long, IReadOnlyList<HistoryItem>, IEnumerable<HistoryGap>> GapsBefore { get; init; } =
         static (_, _) => [];
 
-    /// <summary>Hears what other nodes told of it; from another thread.</summary>
+    /// <summary>Called on a background thread with the items that were backfilled from other nodes.</summary>
     public Action<IReadOnlyList<HistoryItem>> Learned { get; init; } = static _ => { };
 }
 
-/// <summary>What somebody wants to know of the past.</summary>
+/// <summary>The filter of a history query.</summary>
 public sealed record HistoryQuery
 {
-    /// <summary>Only items with a number below this one.</summary>
+    /// <summary>The exclusive upper bound of the item numbers.</summary>
     public long Below { get; init; } = long.MaxValue;
 
-    /// <summary>Only items with a number above this one.</summary>
+    /// <summary>The exclusive lower bound of the item numbers.</summary>
     public long Above { get; init; } = -1;
 
-    /// <summary>Only what happened then or later.</summary>
+    /// <summary>The earliest time of a matching item.</summary>
     public DateTimeOffset Since { get; init; } = DateTimeOffset.MinValue;
 
-    /// <summary>Whatever else is asked for.</summary>
+    /// <summary>An additional predicate that items must satisfy.</summary>
     public Func<HistoryItem, bool> IsWanted { get; init; } = static _ => true;
 
-    /// <summary>At most so many: the newest ones.</summary>
+    /// <summary>The maximum number of results. The newest matching items are returned.</summary>
     public required int Max { get; init; }
 }
 
-/// <summary>What was found.</summary>
-/// <param name="Items">Oldest first.</param>
-/// <param name="Trouble">Why there may be more; empty when this is all.</param>
+/// <summary>The result of a history query.</summary>
+/// <param name="Items">The matching items, oldest first.</param>
+/// <param name="Trouble">The error that may have made the result incomplete; empty if it is complete.</param>
 public sealed record HistoryAnswer(IReadOnlyList<HistoryItem> Items, string Trouble);
 
-/// <summary>What is told of the history itself.</summary>
-/// <param name="IsTrouble">It cannot be written; otherwise it is well again, or something else is worth knowing.</param>
-/// <param name="Text">One sentence.</param>
+/// <summary>A status message about the history storage itself.</summary>
+/// <param name="IsTrouble">True if the history cannot be written; false for a recovery or an informational
+/// message.</param>
+/// <param name="Text">The one-sentence message.</param>
 public sealed record HistoryNews(bool IsTrouble, string Text);

@@ -8,10 +8,11 @@ using Microsoft.Data.Sqlite;
 
 namespace Ha.History;
 
-/// <summary>The actor system that writes a history.</summary>
+/// <summary>Configures and runs the Akka.Persistence actor system of the history writer process.</summary>
 internal static class HistorySystem
 {
-    // Its failures are told by whoever has it write, once. It works when nothing else has to, which may be late.
+    // Akka's logging is off, because the daemon reports each failure once. The timeouts are long, because the writer
+    // runs at low priority and may be delayed on a busy host.
     private const string Fixed =
         """
         akka {
@@ -44,11 +45,11 @@ internal static class HistorySystem
         }
         """;
 
-    // The file is whole after a crash of the host, and may lack what came last. A history takes no turns at the disk
-    // from those who vote.
+    // With synchronous=NORMAL, a host crash can lose the last writes but does not corrupt the file. It needs fewer
+    // fsyncs, so the history competes less for the disk with the replicated log.
     private const string OfConnections = "PRAGMA synchronous=NORMAL; PRAGMA cache_size=-256";
 
-    /// <summary>Starts it on a database.</summary>
+    /// <summary>Starts the actor system with a journal in the given database.</summary>
     public static ActorSystem Start(HistoryDatabase database)
     {
         var options = new DataOptions().UseConnectionString(database.Provider, database.Connection);
@@ -77,7 +78,7 @@ internal static class HistorySystem
             "history", ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), new DataOptionsSetup(options)));
     }
 
-    /// <summary>Ends it, and lets go of the database where that is a file.</summary>
+    /// <summary>Terminates the actor system and closes any pooled SQLite connections.</summary>
     public static async Task End(ActorSystem system, HistoryDatabase database)
     {
         await system.Terminate().ConfigureAwait(false);

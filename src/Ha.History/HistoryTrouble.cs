@@ -3,10 +3,10 @@ using System.Net.Sockets;
 
 namespace Ha.History;
 
-/// <summary>What goes wrong with disks and databases.</summary>
+/// <summary>Classifies the disk and database errors of the history storage.</summary>
 internal static class HistoryTrouble
 {
-    /// <summary>It may be over the next time.</summary>
+    /// <summary>True for an I/O, database or network error, which a retry may fix.</summary>
     public static bool Is(Exception failure) =>
         failure is DbException or IOException or UnauthorizedAccessException or SocketException;
 }

@@ -2,16 +2,17 @@ using Akka.Actor;
 
 namespace Ha.History;
 
-/// <summary>Puts what a node has put aside into its database. A process of its own does it, and ends: what the
-/// libraries need would otherwise lie in the node's memory for good.</summary>
+/// <summary>Flushes a node's spooled history into its database. Runs in a short-lived separate process, because the
+/// persistence libraries would otherwise stay in the daemon's memory permanently.</summary>
 public static class HistoryWriter
 {
-    /// <summary>Carries an order out. Done again after half of it, it adds what is missing.</summary>
+    /// <summary>Performs one flush. It is idempotent: a repeat after an interruption adds only the missing
+    /// items.</summary>
     public static KeepResult Run(KeepOrder order)
     {
         try
         {
-            // Another one may still be at it, from before the node was started anew.
+            // Take an exclusive lock, because a writer from before a daemon restart may still be running.
             using var one = new FileStream(order.Path + ".lock", new FileStreamOptions
             {
                 Mode = FileMode.OpenOrCreate,

@@ -3,11 +3,11 @@ using Akka.Persistence;
 
 namespace Ha.History;
 
-/// <summary>Puts new items of one stream into the database, deletes what is too old, and ends.</summary>
-/// <param name="stream">The stream's name.</param>
-/// <param name="limit">How many items are kept.</param>
-/// <param name="items">The new ones.</param>
-/// <param name="end">Is told how it went, once.</param>
+/// <summary>Persists the new items of one stream, deletes the items over the retention limit, and stops.</summary>
+/// <param name="stream">The stream's persistence ID.</param>
+/// <param name="limit">The number of items to retain.</param>
+/// <param name="items">The new items.</param>
+/// <param name="end">Called once when the actor stops, with the error or an empty string.</param>
 internal sealed class StreamActor(string stream, long limit, IReadOnlyList<HistoryItem> items, Action<string> end)
     : UntypedPersistentActor
 {
@@ -19,7 +19,7 @@ internal sealed class StreamActor(string stream, long limit, IReadOnlyList<Histo
     /// <inheritdoc/>
     public override string PersistenceId => stream;
 
-    /// <summary>It needs nothing of the past but where it ends.</summary>
+    /// <summary>No replay is needed, only the last sequence number.</summary>
     public override Recovery Recovery => Recovery.None;
 
     /// <inheritdoc/>

@@ -2,16 +2,16 @@ using System.Data.Common;
 
 namespace Ha.History;
 
-/// <summary>What other nodes told of the time when this one was away. It does not come in the order of its numbers, as
-/// what a node sees itself does, and so it has a table of its own.</summary>
+/// <summary>Stores the items that were backfilled from other nodes. They arrive out of order, unlike the items in the
+/// append-only journal, so they have a table of their own ("told").</summary>
 internal static class ToldItems
 {
-    /// <summary>Adds items; those that are there already stay once.</summary>
+    /// <summary>Inserts items, replacing any with the same number, and applies the retention limit.</summary>
     /// <param name="database">The database.</param>
-    /// <param name="stream">Their stream.</param>
+    /// <param name="stream">The stream's name.</param>
     /// <param name="items">The items.</param>
-    /// <param name="limit">How many are kept.</param>
-    /// <exception cref="DbException">They cannot be written now.</exception>
+    /// <param name="limit">The number of items to retain.</param>
+    /// <exception cref="DbException">The database cannot be written right now.</exception>
     public static void Write(HistoryDatabase database, string stream, IReadOnlyList<HistoryItem> items, long limit)
     {
         var oldest = HistoryReader.OldestOfFull(database, stream, limit);
@@ -35,7 +35,7 @@ internal static class ToldItems
             command.With("@form", ItemCodec.FormOf(item)).With("@message", ItemCodec.Encode(item)).ExecuteNonQuery();
         }
 
-        // What this node saw itself goes when there is too much of it; what is older goes with it.
+        // Delete the items over the limit, and those older than the oldest item of a journal that is already full.
         command.CommandText = "SELECT number FROM told WHERE stream = @stream ORDER BY number DESC LIMIT 1 OFFSET @limit";
         var beyond = command.With("@limit", limit).ExecuteScalar() as long? ?? -1;
         command.CommandText = "DELETE FROM told WHERE stream = @stream AND number < @number";

@@ -2,61 +2,63 @@ using System.Text;
 
 namespace Ha.Hocon;
 
-/// <summary>How bad it is.</summary>
+/// <summary>The severity of a diagnostic.</summary>
 public enum Severity
 {
-    /// <summary>It can be used, but probably does not mean what was meant.</summary>
+    /// <summary>The input is usable, but probably does not do what the author intended.</summary>
     Warning,
 
-    /// <summary>It cannot be used.</summary>
+    /// <summary>The input cannot be used.</summary>
     Error,
 }
 
-/// <summary>A place in a text. Lines and columns count from 1; columns count code points.</summary>
-/// <param name="File">Path as the user gave it.</param>
-/// <param name="Line">Line.</param>
-/// <param name="Column">Column.</param>
+/// <summary>A position in a source file.</summary>
+/// <param name="File">The path as the user gave it.</param>
+/// <param name="Line">The 1-based line number.</param>
+/// <param name="Column">The 1-based column, counted in code points.</param>
 public readonly record struct Position(string File, int Line, int Column)
 {
-    /// <summary>file:line:column.</summary>
+    /// <summary>Returns the position as file:line:column.</summary>
     public override string ToString() => $"{File}:{Line}:{Column}";
 }
 
-/// <summary>A second place that belongs to a diagnostic: where the other one is defined, or what includes it.</summary>
-/// <param name="At">Where.</param>
-/// <param name="Note">What is there, such as "first defined here".</param>
+/// <summary>A secondary position of a diagnostic, such as an earlier definition or an include statement.</summary>
+/// <param name="At">The position.</param>
+/// <param name="Note">The label, such as "first defined here".</param>
 public sealed record RelatedPlace(Position At, string Note);
 
-/// <summary>What is wrong with a text, where, and what to do.</summary>
+/// <summary>An error or warning about a source file, with its position and a suggested fix.</summary>
 /// <param name="Severity">Error or warning.</param>
-/// <param name="Code">HA1xxx for the language, HA2xxx for the cluster file.</param>
-/// <param name="At">Where.</param>
+/// <param name="Code">The diagnostic code: HA1xxx for HOCON syntax, HA2xxx for the cluster configuration, HA4xxx for
+/// CIB XML.</param>
+/// <param name="At">The position.</param>
 /// <param name="Message">What is wrong, and what was expected.</param>
-/// <param name="Fix">What to write instead; empty when nobody knows.</param>
-/// <param name="Related">A second place; null for none.</param>
-/// <param name="Length">How many code points are meant, from the place on.</param>
+/// <param name="Fix">The suggested fix; empty for none.</param>
+/// <param name="Related">A secondary position; null for none.</param>
+/// <param name="Length">The number of code points to underline.</param>
 public sealed record Diagnostic(
     Severity Severity, string Code, Position At, string Message, string Fix = "", RelatedPlace? Related = null,
         int Length = 1)
 {
-    /// <summary>The line must not be shown: it holds a secret.</summary>
+    /// <summary>True if the source line contains a secret and must not be shown.</summary>
     public bool IsPrivate { get; init; }
 
-    /// <summary>How many errors, and how many warnings, are reported at most in one run.</summary>
+    /// <summary>The maximum number of errors, and separately of warnings, that one run reports.</summary>
     public const int Limit = 20;
 
-    // A longer line is shown in part: nobody reads more, and a file may be one line.
+    // Longer source lines are truncated, because a whole file may be on one line.
     private const int MaxShownColumns = 400;
 
-    // It quotes what people wrote, which may hold anything.
+    // The message quotes user input, so control characters are sanitized.
     private string Heading =>
         PlainText.Line($"{(Severity == Severity.Error ? "error" : "warning")} {At}: {Message}");
 
-    /// <summary>severity file:line:column: message; fix.</summary>
+    /// <summary>Returns the diagnostic as "severity file:line:column: message; fix".</summary>
     public override string ToString() => $"{Heading}{(Fix.Length > 0 ? $"; {PlainText.Line(Fix)}" : "")}";
 
-    /// <summary>The message with the line of the text, a mark below the place, and the fix beside the mark.</summary>
-    /// <param name="source">The text of the file that it is about.</param>
+    /// <summary>Formats the diagnostic with its source line, carets under the position, and the fix. The source line is
+    /// omitted if it contains a secret.</summary>
+    /// <param name="source">The text of the source file.</param>
     public string Render(string source)
     {
         var line = IsPrivate ? null : LineOf(source, At.Line);

@@ -1,21 +1,21 @@
 namespace Ha.Hocon;
 
-/// <summary>Collects diagnostics up to their limit.</summary>
+/// <summary>Collects diagnostics, dropping duplicates and those over <see cref="Diagnostic.Limit"/>.</summary>
 public sealed class DiagnosticList
 {
     private readonly List<Diagnostic> _items = [];
     private int _errors;
 
-    /// <summary>All of them, in the order found.</summary>
+    /// <summary>The diagnostics, in the order in which they were added.</summary>
     public IReadOnlyList<Diagnostic> Items => _items;
 
-    /// <summary>True when one of them is an error.</summary>
+    /// <summary>True if there is at least one error.</summary>
     public bool HasErrors => _errors > 0;
 
-    /// <summary>How many are errors.</summary>
+    /// <summary>The number of errors.</summary>
     public int ErrorCount => _errors;
 
-    /// <summary>True when no more errors are taken.</summary>
+    /// <summary>True if the error limit is reached, so that further errors are dropped.</summary>
     public bool IsFull => _errors >= Diagnostic.Limit;
 
     /// <summary>Adds an error.</summary>
@@ -28,15 +28,15 @@ public sealed class DiagnosticList
         string code, Position at, string message, string fix = "", RelatedPlace? related = null, int length = 1) =>
         Add(new Diagnostic(Severity.Warning, code, at, message, fix, related, length));
 
-    /// <summary>Adds a warning whose line holds a secret, and is not shown.</summary>
+    /// <summary>Adds a warning whose source line contains a secret and must not be shown.</summary>
     public void PrivateWarning(string code, Position at, string message, string fix = "") =>
         Add(new Diagnostic(Severity.Warning, code, at, message, fix) { IsPrivate = true });
 
-    /// <summary>Adds an error whose line holds a secret, and is not shown.</summary>
+    /// <summary>Adds an error whose source line contains a secret and must not be shown.</summary>
     public void PrivateError(string code, Position at, string message, string fix = "") =>
         Add(new Diagnostic(Severity.Error, code, at, message, fix) { IsPrivate = true });
 
-    /// <summary>Adds what another list has.</summary>
+    /// <summary>Adds all diagnostics of another list.</summary>
     public void AddAll(DiagnosticList others)
     {
         foreach (var diagnostic in others.Items)

@@ -2,12 +2,12 @@ using System.Runtime.InteropServices;
 
 namespace Ha.Hocon;
 
-/// <summary>What the kernel says of a file, beside its name.</summary>
-/// <param name="UserId">Whose it is.</param>
-/// <param name="GroupId">Its group.</param>
-/// <param name="Mode">Who may do what with it.</param>
-/// <param name="Kind">What it is.</param>
-/// <param name="Length">Its length, as it says.</param>
+/// <summary>File metadata from statx(2).</summary>
+/// <param name="UserId">The owner's user ID.</param>
+/// <param name="GroupId">The group ID.</param>
+/// <param name="Mode">The permission bits.</param>
+/// <param name="Kind">The file type.</param>
+/// <param name="Length">The reported size in bytes.</param>
 public readonly unsafe partial record struct FileFacts(
     uint UserId, uint GroupId, UnixFileMode Mode, FileKind Kind, long Length)
 {
@@ -18,15 +18,15 @@ public readonly unsafe partial record struct FileFacts(
     private const int FormatBits = 0xf000;
     private const int PermissionBits = 0xfff;
 
-    /// <summary>Asks about a path; a link is not followed.</summary>
-    /// <returns>Null where there is nothing, or where it cannot be seen.</returns>
+    /// <summary>Returns the metadata of a path without following a final symbolic link, like lstat.</summary>
+    /// <returns>Null if the path does not exist or is not accessible.</returns>
     public static FileFacts? Of(string path) => Ask(CurrentFolder, path, NotItsTarget);
 
-    /// <summary>Asks about what a path leads to in the end.</summary>
-    /// <returns>Null where there is nothing, or where it cannot be seen.</returns>
+    /// <summary>Returns the metadata of a path, following symbolic links, like stat.</summary>
+    /// <returns>Null if the path does not exist or is not accessible.</returns>
     public static FileFacts? Behind(string path) => Ask(CurrentFolder, path, 0);
 
-    /// <summary>Asks about an open file.</summary>
+    /// <summary>Returns the metadata of an open file descriptor, like fstat.</summary>
     internal static FileFacts? Of(int descriptor) => Ask(descriptor, "", TheFileItself);
 
     private static FileFacts? Ask(int folder, string path, int flags)
@@ -51,7 +51,7 @@ public readonly unsafe partial record struct FileFacts(
     [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
     private static partial int StatX(int folder, string path, int flags, uint mask, Answer* answer);
 
-    /// <summary>struct statx: the same on every processor.</summary>
+    /// <summary>The needed fields of struct statx, whose layout is the same on all architectures.</summary>
     [StructLayout(LayoutKind.Explicit, Size = 256)]
     private struct Answer
     {
@@ -69,13 +69,13 @@ public readonly unsafe partial record struct FileFacts(
     }
 }
 
-/// <summary>What a path leads to.</summary>
+/// <summary>The type of a file system object.</summary>
 public enum FileKind
 {
     /// <summary>A regular file.</summary>
     File,
 
-    /// <summary>A folder.</summary>
+    /// <summary>A directory.</summary>
     Folder,
 
     /// <summary>A symbolic link.</summary>
@@ -87,6 +87,6 @@ public enum FileKind
     /// <summary>A Unix socket.</summary>
     Socket,
 
-    /// <summary>A device.</summary>
+    /// <summary>A block or character device.</summary>
     Device,
 }

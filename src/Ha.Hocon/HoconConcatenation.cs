@@ -2,11 +2,12 @@ using System.Text;
 
 namespace Ha.Hocon;
 
-/// <summary>Values side by side: texts are joined, lists appended, objects merged; anything else is a
-/// mistake.</summary>
+/// <summary>Implements HOCON value concatenation: strings are joined, lists are appended and objects are merged. Mixing
+/// these kinds is an error.</summary>
 internal static class HoconConcatenation
 {
-    /// <summary>What the parts are together: nothing, one value, or objects to merge in their order.</summary>
+    /// <summary>Concatenates the resolved parts. Returns no layers, a single value, or the objects to merge in
+    /// order.</summary>
     public static IReadOnlyList<Layer> Join(
         HoconNode.Concatenation concatenation, IReadOnlyList<(HoconNode Node, IReadOnlyList<Layer> Layers)> parts,
         DiagnosticList diagnostics)
@@ -62,7 +63,7 @@ internal static class HoconConcatenation
                 : layers is [Layer.Known { Value: HoconScalar scalar }] ? scalar.Text : "");
         }
 
-        // Put together, it is text, whatever it looks like.
+        // A concatenated value is always a string, even if it looks like a number or a boolean.
         return new HoconScalar(concatenation.At, joined.ToString(), isQuoted: true);
     }
 }

@@ -2,12 +2,11 @@ using System.Globalization;
 
 namespace Ha.Hocon;
 
-/// <summary>What the plain language makes of a value where a certain kind is asked for. Source: the HOCON
-/// specification, "Automatic type conversions". Our own schema is stricter: see the readers of the cluster
-/// file.</summary>
+/// <summary>The standard HOCON type conversions, from "Automatic type conversions" in the HOCON specification. The
+/// readers of the cluster configuration file apply stricter rules.</summary>
 public static class HoconConversions
 {
-    /// <summary>The value at a path of names; null when there is none.</summary>
+    /// <summary>Returns the value at a path of keys; null if there is none.</summary>
     public static HoconValue? Find(this HoconValue? root, params ReadOnlySpan<string> path)
     {
         var value = root;
@@ -19,16 +18,16 @@ public static class HoconConversions
         return value;
     }
 
-    /// <summary>Text, numbers and booleans as text; null for null, lists and objects.</summary>
+    /// <summary>Returns a string, number or boolean as a string; null for null, lists and objects.</summary>
     public static string? AsText(this HoconValue? value) =>
         value is HoconScalar { IsNull: false } scalar ? scalar.Text : null;
 
-    /// <summary>A boolean, or one of the six words; null for anything else.</summary>
+    /// <summary>Converts true, false, yes, no, on or off to a boolean; null for anything else.</summary>
     public static bool? AsBoolean(this HoconValue? value) =>
         value.AsText() is { } text ? HoconUnits.Boolean(text) : null;
 
-    /// <summary>A whole number, also from text or from 3.0; null for anything else, and where it does not
-    /// fit.</summary>
+    /// <summary>Converts to an integer, accepting strings and values such as 3.0; null for anything else or on
+    /// overflow.</summary>
     public static long? AsLong(this HoconValue? value)
     {
         if (value.AsText() is not { } text)
@@ -46,7 +45,7 @@ public static class HoconConversions
             : null;
     }
 
-    /// <summary>A number, also from text; null for anything else.</summary>
+    /// <summary>Converts to a finite number, accepting strings; null for anything else.</summary>
     public static double? AsDouble(this HoconValue? value) =>
         value.AsText() is { } text
         && double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
@@ -54,7 +53,7 @@ public static class HoconConversions
             ? number
             : null;
 
-    /// <summary>A list, or an object whose names are numbers: sorted by them, gaps closed. Null for anything
+    /// <summary>Returns a list's items, or the values of an object's numeric keys sorted by key; null for anything
     /// else.</summary>
     public static IReadOnlyList<HoconValue>? AsList(this HoconValue? value) => value switch
     {
@@ -64,16 +63,18 @@ public static class HoconConversions
         _ => null,
     };
 
-    /// <summary>A length of time; a bare number counts milliseconds. Null for anything else.</summary>
+    /// <summary>Converts to a duration, where a number without a unit means milliseconds; null for anything
+    /// else.</summary>
     public static TimeSpan? AsDuration(this HoconValue? value) =>
         value.AsText() is { } text && HoconUnits.TryDuration(text, "ms", out var duration).Length == 0 ? duration
             : null;
 
-    /// <summary>A size in bytes; null for anything else.</summary>
+    /// <summary>Converts to a size in bytes; null for anything else.</summary>
     public static long? AsSize(this HoconValue? value) =>
         value.AsText() is { } text && HoconUnits.TrySize(text, out var size).Length == 0 ? size : null;
 
-    /// <summary>A length of calendar time; a bare number counts days. Null for anything else.</summary>
+    /// <summary>Converts to a calendar period, where a number without a unit means days; null for anything
+    /// else.</summary>
     public static HoconPeriod? AsPeriod(this HoconValue? value) =>
         value.AsText() is { } text && HoconUnits.TryPeriod(text, out var period).Length == 0 ? period : null;
 

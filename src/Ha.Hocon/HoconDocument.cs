@@ -2,38 +2,39 @@ using System.Text;
 
 namespace Ha.Hocon;
 
-/// <summary>What may be looked up outside of the document.</summary>
-/// <param name="Allowed">Names of environment variables that may be used; empty for none.</param>
-/// <param name="Read">Reads one; null when it is not set.</param>
+/// <summary>The environment variables that HOCON substitutions may use.</summary>
+/// <param name="Allowed">The names of the allowed variables; empty for none.</param>
+/// <param name="Read">Returns a variable's value, or null if it is not set.</param>
 public sealed record HoconEnvironment(IReadOnlySet<string> Allowed, Func<string, string?> Read)
 {
-    /// <summary>Nothing may be looked up.</summary>
+    /// <summary>An environment that allows no variables.</summary>
     public static HoconEnvironment None { get; } = new(new HashSet<string>(), _ => null);
 }
 
-/// <summary>HOCON text to a value, with all that is wrong with it. Read this file first. Source: the HOCON
-/// specification. </summary>
-/// <param name="Root">The value; null when there are errors.</param>
-/// <param name="Diagnostics">Errors and warnings.</param>
+/// <summary>A parsed and resolved HOCON document with its diagnostics. This is the entry point of the HOCON library,
+/// which follows the HOCON specification.</summary>
+/// <param name="Root">The root value; null if there are errors.</param>
+/// <param name="Diagnostics">The errors and warnings.</param>
 public sealed record HoconDocument(HoconValue? Root, IReadOnlyList<Diagnostic> Diagnostics)
 {
-    /// <summary>Largest text that is read, in bytes.</summary>
+    /// <summary>The maximum size of an input file, in bytes.</summary>
     public const int MaxBytes = 8 * 1024 * 1024;
 
-    /// <summary>True when one of the diagnostics is an error.</summary>
+    /// <summary>True if at least one diagnostic is an error.</summary>
     public bool HasErrors => Diagnostics.Any(item => item.Severity == Severity.Error);
 
-    /// <summary>Reads a document.</summary>
-    /// <param name="file">Its path, for messages; relative to the configuration folder where it includes
-    /// others.</param>
-    /// <param name="bytes">Its bytes, in UTF-8.</param>
-    /// <param name="files">Where included files come from.</param>
-    /// <param name="environment">What may be looked up outside.</param>
+    /// <summary>Parses a document.</summary>
+    /// <param name="file">The path to use in messages. It must be relative to the configuration directory if the
+    /// document includes other files.</param>
+    /// <param name="bytes">The content, in UTF-8.</param>
+    /// <param name="files">The source of included files.</param>
+    /// <param name="environment">The environment variables that substitutions may use.</param>
     public static HoconDocument Parse(
         string file, ReadOnlySpan<byte> bytes, IHoconFiles? files = null, HoconEnvironment? environment = null) =>
         ParseAll([(file, bytes.ToArray())], files, environment);
 
-    /// <summary>Reads several documents as one: later ones come after earlier ones, as if in one file.</summary>
+    /// <summary>Parses several documents as if they were concatenated in one file, so that later ones override earlier
+    /// ones.</summary>
     public static HoconDocument ParseAll(
         IReadOnlyList<(string File, byte[] Bytes)> parts, IHoconFiles? files = null,
             HoconEnvironment? environment = null)
@@ -75,7 +76,7 @@ public sealed record HoconDocument(HoconValue? Root, IReadOnlyList<Diagnostic> D
         return new HoconDocument(diagnostics.HasErrors ? null : root, diagnostics.Items);
     }
 
-    /// <summary>Reads a text that is at hand.</summary>
+    /// <summary>Parses a document from a string.</summary>
     public static HoconDocument ParseText(
         string text, string file = "text", IHoconFiles? files = null, HoconEnvironment? environment = null) =>
         Parse(file, Encoding.UTF8.GetBytes(text), files, environment);
@@ -100,7 +101,8 @@ public sealed record HoconDocument(HoconValue? Root, IReadOnlyList<Diagnostic> D
         }
         catch (DecoderFallbackException e)
         {
-            // All before the wrong byte is right, so its code points can be counted.
+            // The bytes before the invalid one are valid UTF-8, so the column can be found by counting their code
+            // points.
             var before = bytes.AsSpan(0, Math.Clamp(e.Index, 0, bytes.Length));
             var line = before.Count((byte)'\n') + 1;
             var inLine = before[(before.LastIndexOf((byte)'\n') + 1)..];

@@ -1,17 +1,16 @@
 namespace Ha.Hocon;
 
-/// <summary>Where included files come from. Parsing itself touches no disk.</summary>
+/// <summary>The source of included files. The parser itself does no file I/O.</summary>
 public interface IHoconFiles
 {
-    /// <summary>The bytes of a file, by a path relative to the configuration folder; null when there is none, or when
-    /// it may not be read.</summary>
-    /// <param name="path">The path.</param>
-    /// <param name="silent">The place that gave no answer in time, so that nothing is known of the file; empty
-    /// otherwise.</param>
+    /// <summary>Returns the content of a file; null if it does not exist or may not be read.</summary>
+    /// <param name="path">The path, relative to the configuration directory.</param>
+    /// <param name="silent">The full path if the access timed out, so that the file's state is unknown; otherwise
+    /// empty.</param>
     byte[]? Read(string path, out string silent);
 }
 
-/// <summary>No file can be included.</summary>
+/// <summary>A file source without any files, which disables includes.</summary>
 public sealed class NoHoconFiles : IHoconFiles
 {
     /// <inheritdoc/>
@@ -22,22 +21,23 @@ public sealed class NoHoconFiles : IHoconFiles
     }
 }
 
-/// <summary>Files of one folder and the folders below it. A link that leads out of it is refused, on the way as at the
-/// end. </summary>
+/// <summary>Serves included files from one directory and its subdirectories. A path that leaves the directory through a
+/// symbolic link, in any component, is refused.</summary>
 public sealed class FolderHoconFiles(string folder) : IHoconFiles
 {
-    /// <summary>Longest chain of links that is followed, as in the kernel.</summary>
+    /// <summary>The maximum number of symbolic links to follow, the same as the kernel's limit.</summary>
     private const int MaxLinks = 40;
 
     private readonly SortedSet<string> _openToAll = new(StringComparer.Ordinal);
 
-    /// <summary>Files that were read, and that everybody on this host can change.</summary>
+    /// <summary>The files that were read and are world-writable.</summary>
     public IReadOnlyCollection<string> OpenToAll => _openToAll;
 
-    /// <summary>How long one file may take.</summary>
+    /// <summary>The timeout for reading one file.</summary>
     internal TimeSpan Limit { get; init; } = TimedLook.Limit;
 
-    /// <summary>Reads the file at a path without links; null for what cannot be taken.</summary>
+    /// <summary>Reads the file at a path whose symbolic links are already resolved; returns null if it is not a
+    /// readable regular file within the size limit.</summary>
     internal Func<string, RegularFile?> Open { get; init; } = static path =>
     {
         _ = RegularFile.ReadHere(path, HoconDocument.MaxBytes, out var file);
@@ -47,7 +47,7 @@ public sealed class FolderHoconFiles(string folder) : IHoconFiles
     /// <inheritdoc/>
     public byte[]? Read(string path, out string silent)
     {
-        // To follow a link may take as long as to read.
+        // Resolving symbolic links can hang just like reading, so the timeout covers both.
         var full = Path.GetFullPath(Path.Combine(folder, path));
         silent = TimedLook.Try(full, () => Find(path), out var file, Limit) ? "" : full;
         if (file is not null && (file.Mode & UnixFileMode.OtherWrite) != 0)
@@ -64,7 +64,7 @@ public sealed class FolderHoconFiles(string folder) : IHoconFiles
         && real.StartsWith(root.EndsWith('/') ? root : root + "/", StringComparison.Ordinal)
             ? Open(real) : null;
 
-    // The path with every link resolved; null when links go in circles.
+    // Resolves all symbolic links, like realpath(3). Returns null for a symbolic link loop.
     private static string? RealPath(string path)
     {
         var links = 0;

@@ -1,18 +1,18 @@
 namespace Ha.Hocon;
 
-/// <summary>Follows includes: relative to the including file, inside of the configuration folder, without
-/// loops.</summary>
-/// <param name="files">Where files come from.</param>
-/// <param name="chain">The files that are being read, outermost first.</param>
-/// <param name="scopes">Paths in the document that substitutions of this file may be relative to, innermost
-/// first.</param>
+/// <summary>Resolves HOCON includes relative to the including file. Rejects include cycles and paths outside the
+/// configuration directory.</summary>
+/// <param name="files">The source of included files.</param>
+/// <param name="chain">The stack of files being parsed, outermost first.</param>
+/// <param name="scopes">The key paths that substitutions in this file may be relative to, innermost first.</param>
 internal sealed class HoconIncludes(
     IHoconFiles files, IReadOnlyList<string> chain, IReadOnlyList<IReadOnlyList<string>> scopes)
 {
-    /// <summary>Deepest chain of includes.</summary>
+    /// <summary>The maximum nesting depth of includes.</summary>
     public const int MaxDepth = 16;
 
-    /// <summary>How many files one document may include in all: each may include several others.</summary>
+    /// <summary>The maximum total number of included files in a document. The depth limit alone would allow exponential
+    /// growth.</summary>
     public const int MaxFiles = 1000;
 
     private readonly Tally _tally = new();
@@ -20,15 +20,15 @@ internal sealed class HoconIncludes(
     private HoconIncludes(HoconIncludes outer, IReadOnlyList<string> chain, IReadOnlyList<IReadOnlyList<string>> scopes)
         : this(outer.Files, chain, scopes) => _tally = outer._tally;
 
-    /// <summary>Where this file was included.</summary>
+    /// <summary>The key paths at which this file was included, innermost first.</summary>
     public IReadOnlyList<IReadOnlyList<string>> Scopes => scopes;
 
-    /// <summary>Those of another file of the same document.</summary>
+    /// <summary>Returns the include context for another top-level file of the same document.</summary>
     public HoconIncludes Of(string file) => new(this, [file], [[]]);
 
     private IHoconFiles Files => files;
 
-    /// <summary>The entries of an included file.</summary>
+    /// <summary>Parses an included file and returns its entries.</summary>
     public IReadOnlyList<HoconNode.Entry> Read(
         string fromFile, string name, Position at, bool isRequired, IReadOnlyList<string> path,
             DiagnosticList diagnostics)
@@ -52,7 +52,7 @@ internal sealed class HoconIncludes(
                 Path.Combine(folder, string.Join('/', candidate.Split('/').Where(part => part is not ("." or ""))));
             if (_tally.IsSilent)
             {
-                // The one that does not answer is told; others beside it may take as long.
+                // A timeout was already reported. Skip further includes, because each could hang just as long.
                 return [];
             }
 
@@ -149,7 +149,7 @@ internal sealed class HoconIncludes(
         }
     }
 
-    /// <summary>What all includes of one document share.</summary>
+    /// <summary>The state shared by all includes of one document.</summary>
     private sealed class Tally
     {
         public int Files { get; set; }

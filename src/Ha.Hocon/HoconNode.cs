@@ -1,25 +1,23 @@
 namespace Ha.Hocon;
 
-/// <summary>What was written, before anything is merged or substituted.</summary>
+/// <summary>A node of the HOCON syntax tree, before objects are merged and substitutions are resolved.</summary>
 internal abstract record HoconNode(Position At)
 {
-    /// <summary>Text in or without quotes.</summary>
+    /// <summary>A quoted or unquoted string.</summary>
     public sealed record Scalar(Position At, string Text, bool IsQuoted) : HoconNode(At);
 
-    /// <summary>A list.</summary>
     public sealed record List(Position At, IReadOnlyList<HoconNode> Items) : HoconNode(At);
 
-    /// <summary>An object.</summary>
     public sealed record Object(Position At, IReadOnlyList<Entry> Entries) : HoconNode(At)
     {
         private Dictionary<string, List<Entry>>? _byName;
 
-        /// <summary>The names, in the order of their first mention.</summary>
+        /// <summary>The keys, in order of first appearance.</summary>
         public IEnumerable<string> Names => ByName.Keys;
 
         private Dictionary<string, List<Entry>> ByName => _byName ??= Sort();
 
-        /// <summary>All entries of one name, in the order written.</summary>
+        /// <summary>Returns all entries with the given key, in source order.</summary>
         public IReadOnlyList<Entry> Of(string name) => ByName.TryGetValue(name, out var entries) ? entries : [];
 
         private Dictionary<string, List<Entry>> Sort()
@@ -39,29 +37,29 @@ internal abstract record HoconNode(Position At)
         }
     }
 
-    /// <summary>${path} or ${?path}.</summary>
-    /// <param name="At">Where.</param>
-    /// <param name="Path">What is meant.</param>
-    /// <param name="IsOptional">Nothing there is no error.</param>
-    /// <param name="Scopes">Where the file that it is in was included, innermost first: paths that it may be relative
-    /// to. The last one is the root.</param>
+    /// <summary>A substitution, ${path} or ${?path}.</summary>
+    /// <param name="At">The source position.</param>
+    /// <param name="Path">The key path that it refers to.</param>
+    /// <param name="IsOptional">True if a missing value is not an error.</param>
+    /// <param name="Scopes">The key paths at which the containing file was included, innermost first and ending with
+    /// the root. The path may be relative to any of them.</param>
     public sealed record Substitution(
         Position At, IReadOnlyList<string> Path, bool IsOptional, IReadOnlyList<IReadOnlyList<string>> Scopes)
             : HoconNode(At)
     {
-        /// <summary>As written.</summary>
+        /// <summary>The substitution in source syntax, for messages.</summary>
         public string Text => $"${{{(IsOptional ? "?" : "")}{string.Join('.', Path)}}}";
     }
 
-    /// <summary>The value that the same key had before: what += adds to.</summary>
+    /// <summary>The previous value of the same key, to which += appends.</summary>
     public sealed record Before(Position At) : HoconNode(At);
 
-    /// <summary>Several values side by side, with the blanks between them.</summary>
+    /// <summary>Adjacent values and the whitespace between them.</summary>
     public sealed record Concatenation(Position At, IReadOnlyList<HoconNode> Parts) : HoconNode(At);
 
-    /// <summary>Blanks between two values of a concatenation.</summary>
+    /// <summary>The whitespace between two values of a concatenation.</summary>
     public sealed record Blank(Position At, string Text) : HoconNode(At);
 
-    /// <summary>One key of an object with one value; a path is nested objects.</summary>
+    /// <summary>One key and value of an object. A dotted key is represented as nested objects.</summary>
     public sealed record Entry(Position At, string Name, HoconNode Value);
 }

@@ -2,17 +2,18 @@ using System.Text;
 
 namespace Ha.Hocon;
 
-/// <summary>Text to nodes. After an error it goes on at the next comma, line or brace, so that one run shows several.
-/// Source: the HOCON specification.</summary>
+/// <summary>Parses HOCON text into a syntax tree, following the HOCON specification. After an error it resumes at the
+/// next comma, newline or closing bracket, so that one run reports several errors.</summary>
 internal sealed class HoconParser(HoconText text, HoconIncludes includes, DiagnosticList diagnostics)
 {
-    /// <summary>Deepest nesting that is read: far more than people write, far less than the stack holds.</summary>
+    /// <summary>The maximum nesting depth: far more than real files need, and far less than would overflow the
+    /// stack.</summary>
     public const int MaxDepth = 256;
 
     private int _depth;
     private bool _isGivenUp;
 
-    /// <summary>The whole document.</summary>
+    /// <summary>Parses the whole document.</summary>
     public HoconNode Parse()
     {
         text.SkipBlanks(overLines: true);
@@ -111,7 +112,8 @@ internal sealed class HoconParser(HoconText text, HoconIncludes includes, Diagno
         return true;
     }
 
-    // To the next element or field, over blanks, lines and a comma; false at the closing bracket and at the end.
+    // Skips whitespace, newlines and one comma to reach the next element or field. Returns false at the closing bracket
+    // or the end of the input.
     private bool SkipToNext(char closing, ref bool mayHaveComma)
     {
         while (true)
@@ -239,7 +241,7 @@ internal sealed class HoconParser(HoconText text, HoconIncludes includes, Diagno
         return null;
     }
 
-    // One or more values side by side, up to the end of the line, a comma or a closing bracket.
+    // Parses a value or a concatenation of values, up to a newline, a comma or a closing bracket.
     private HoconNode? ParseValue(IReadOnlyList<string> path)
     {
         var at = text.At;
@@ -351,7 +353,7 @@ internal sealed class HoconParser(HoconText text, HoconIncludes includes, Diagno
 
         if (text.Here is '}' or ']')
         {
-            // The bracket of another kind is judged by who opened it.
+            // The parser of the enclosing list or object reports a mismatched bracket.
             return;
         }
 
@@ -360,7 +362,7 @@ internal sealed class HoconParser(HoconText text, HoconIncludes includes, Diagno
         Recover(closing);
     }
 
-    // To the next place where a value can begin: a comma, a new line or a closing bracket of the same level.
+    // Error recovery: skips to the next comma, newline or closing bracket at the same nesting level.
     private void Recover(char closing)
     {
         var depth = 0;

@@ -1,9 +1,9 @@
 namespace Ha.Hocon;
 
-/// <summary>The paths that a document writes, for suggestions.</summary>
+/// <summary>Lists the key paths defined in a document, for "did you mean" suggestions.</summary>
 internal static class HoconPathNames
 {
-    // Deeper paths and longer documents give suggestions for their first part only.
+    // Paths beyond these limits are not offered as suggestions.
     private const int MaxDepth = 6;
     private const int MaxPaths = 20_000;
 

@@ -2,14 +2,15 @@ using System.Text;
 
 namespace Ha.Hocon;
 
-/// <summary>One part of a key or of a path in a substitution.</summary>
+/// <summary>One dot-separated component of a key or of a substitution's path.</summary>
 internal readonly record struct PathPart(Position At, string Name);
 
-/// <summary>Reads keys and the paths of substitutions: parts joined by dots, each with or without quotes.</summary>
+/// <summary>Parses keys and substitution paths: dot-separated components, each of which may be quoted.</summary>
 internal static class HoconPaths
 {
-    /// <summary>A path, up to what cannot belong to one; null after an error.</summary>
-    /// <param name="isKey">True for the key of a field, false for a path inside of ${ }.</param>
+    /// <summary>Parses a path, stopping at the first character that cannot be part of it. Returns null after an
+    /// error.</summary>
+    /// <param name="isKey">True for the key of a field; false for a path inside ${ }.</param>
     public static List<PathPart>? Read(HoconText text, bool isKey, DiagnosticList diagnostics)
     {
         var parts = new List<PathPart>();

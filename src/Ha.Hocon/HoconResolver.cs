@@ -1,14 +1,16 @@
 namespace Ha.Hocon;
 
-/// <summary>Merges and substitutes. Every place in the document is a slot with the values that were written for it, in
-/// order; a reference to a slot that is being worked out looks back at the values before.</summary>
+/// <summary>Merges objects and resolves substitutions in a HOCON syntax tree. Each key path is a <see cref="Slot"/>
+/// that holds its assigned values in order. A reference to a slot that is currently being resolved (a self-reference)
+/// sees only the earlier values.</summary>
 internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment environment)
 {
-    /// <summary>How much substitutions may make, so that a short file cannot fill the memory: letters of text, and 16
-    /// for each element. A thousand uses of a large template stay far below.</summary>
+    /// <summary>The limit on the total size that substitutions produce, so that a small file cannot exhaust memory. The
+    /// size counts string characters plus 16 for each value. A thousand uses of a large template stay far below
+    /// it.</summary>
     public const int MaxExpandedLength = 8 * 1024 * 1024;
 
-    /// <summary>How deep substitutions may lead into each other.</summary>
+    /// <summary>The maximum recursion depth when substitutions refer to other substitutions.</summary>
     public const int MaxDepth = 1000;
 
     private Slot _root = new([]);
@@ -16,14 +18,14 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
     private int _depth;
     private bool _isGivenUp;
 
-    /// <summary>The value of a whole document.</summary>
+    /// <summary>Resolves a whole document.</summary>
     public HoconValue? Resolve(HoconNode root)
     {
         _root = new Slot([new Layer.Written(root)]);
         return ValueOf(_root, null, root.At);
     }
 
-    // Null when there is nothing. The source is the substitution that asks, for the error of a circle.
+    // Returns null if the slot has no value. "source" is the substitution being resolved, used for reporting a cycle.
     private HoconValue? ValueOf(Slot slot, HoconNode.Substitution? source, Position at)
     {
         if (slot.IsDone || _isGivenUp)
@@ -99,7 +101,7 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
         }
     }
 
-    // The layers that count: none, one scalar or list, or the objects to merge.
+    // Returns the slot's effective layers: none, one scalar or list, or the objects to merge.
     private List<Layer> Expand(Slot slot, Position at)
     {
         if (slot.Expanded is { } known)
@@ -123,7 +125,8 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
         for (var index = first; index < slot.Layers.Count; index++)
         {
             slot.ExpandingAt = index;
-            // What stood here before is known already: worked out anew for each layer, it would double each time.
+            // Reuse the result of the earlier layers. Recomputing it for each self-reference would take exponential
+            // time.
             slot.SoFar = index > first ? growing.SoFar : null;
             if (index > first && slot.Layers[index] is Layer.Written { Node: var node }
                 && growing.MayTake(node) is { } more)
@@ -162,8 +165,7 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
         _ => [],
     };
 
-    // What another place holds: an object stays a link, so that only those of its fields are worked out that are
-    // needed.
+    // Returns the value of another slot. An object stays a link, so that its fields are resolved lazily.
     private IReadOnlyList<Layer> Follow(Slot target, HoconNode.Substitution source, bool isDirect) =>
         Expand(target, source.At) switch
         {
@@ -205,7 +207,7 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
         var items = new List<HoconValue>();
         foreach (var item in list.Items)
         {
-            // An element is a place of its own, so that what is written in it twice is merged there.
+            // Each element gets its own slot, so that duplicate keys inside it are merged.
             var layers = item is HoconNode.Object ? [new Layer.Written(item)] : Evaluate(item, slot, index);
             if (ValueOf(new Slot([.. layers]), item as HoconNode.Substitution, item.At) is { } value)
             {
@@ -285,7 +287,7 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
             ReportCircle(substitution, substitution.At);
         }
 
-        // What is wrong with the other place was said there.
+        // An error in the referenced value has already been reported there.
         if (isCircle || errors != diagnostics.ErrorCount)
         {
             return [];
@@ -343,7 +345,7 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
             "break the circle, or write ${?...}", length: source?.Text.Length ?? 1);
     }
 
-    // One step deeper; false where it gets too deep. The caller takes the step back.
+    // Increments the recursion depth, which the caller must decrement. Returns false if the limit is exceeded.
     private bool Descend(Position at)
     {
         if (_isGivenUp)

@@ -1,65 +1,69 @@
 namespace Ha.Hocon;
 
-/// <summary>A value that was written for a place in the document: as a node, as a link to another place, or worked out.
-/// </summary>
+/// <summary>One value assigned to a key of a HOCON document: an unresolved syntax node, a link to another key, or a
+/// resolved value.</summary>
 internal abstract record Layer(Position At)
 {
-    /// <summary>As written.</summary>
+    /// <summary>An unresolved syntax node.</summary>
     public sealed record Written(HoconNode Node) : Layer(Node.At);
 
-    /// <summary>What another place holds, an object: its fields are worked out only when they are asked for.</summary>
-    /// <param name="Target">The other place.</param>
-    /// <param name="Source">The substitution that leads there.</param>
-    /// <param name="IsDirect">False for a field of a linked object.</param>
+    /// <summary>A link to the object at another key. Its fields are resolved lazily.</summary>
+    /// <param name="Target">The slot that holds the object.</param>
+    /// <param name="Source">The substitution that created the link.</param>
+    /// <param name="IsDirect">True if the substitution names the target itself; false for a field of a linked
+    /// object.</param>
     public sealed record Link(Slot Target, HoconNode.Substitution Source, bool IsDirect) : Layer(Source.At);
 
-    /// <summary>Worked out: a scalar or a list.</summary>
+    /// <summary>A resolved scalar or list.</summary>
     public sealed record Known(HoconValue Value) : Layer(Value.At);
 
-    /// <summary>It can be merged with others.</summary>
+    /// <summary>True for an object, which can be merged with other objects.</summary>
     public bool IsObject => this is Link or Written { Node: HoconNode.Object };
 
-    /// <summary>It hides all before it, unless it refers to it by itself.</summary>
+    /// <summary>True if this layer overrides all earlier ones. They stay reachable only through a
+    /// self-reference.</summary>
     public bool Hides => this is Known or Written { Node: HoconNode.Scalar or HoconNode.List };
 }
 
-/// <summary>A place in the document with the values that were written for it, in order.</summary>
+/// <summary>The resolution state of one key path in a HOCON document, with all values assigned to it in
+/// order.</summary>
 internal sealed class Slot(List<Layer> layers)
 {
-    /// <summary>What was written.</summary>
+    /// <summary>The assigned values, in source order.</summary>
     public List<Layer> Layers => layers;
 
-    /// <summary>Where its name was written last.</summary>
+    /// <summary>The position of the key's last occurrence.</summary>
     public Position? NameAt { get; init; }
 
-    /// <summary>Files that its name was written in, in order.</summary>
+    /// <summary>The files in which the key occurs, in order.</summary>
     public IReadOnlyList<string> Files { get; init; } = [];
 
-    /// <summary>Its fields, as far as they were asked for.</summary>
+    /// <summary>The slots of the fields, created on demand.</summary>
     public Dictionary<string, Slot> Children { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>What it was before its later layers.</summary>
+    /// <summary>A cache for <see cref="Before"/>, keyed by layer count.</summary>
     public Dictionary<int, Slot> Earlier { get; } = [];
 
-    /// <summary>The layers that count, once they are known.</summary>
+    /// <summary>The effective layers; null until they are computed.</summary>
     public List<Layer>? Expanded { get; set; }
 
-    /// <summary>The layer that is being worked out; -1 for none.</summary>
+    /// <summary>The index of the layer being resolved; -1 for none.</summary>
     public int ExpandingAt { get; set; } = -1;
 
-    /// <summary>What the layers before <see cref="ExpandingAt"/> came to; null where that is not known.</summary>
+    /// <summary>Returns the result of the layers before <see cref="ExpandingAt"/>; null if it is not
+    /// available.</summary>
     public Func<List<Layer>>? SoFar { get; set; }
 
-    /// <summary>Its value is being put together.</summary>
+    /// <summary>True while the value is being computed. Used to detect cycles.</summary>
     public bool IsComposing { get; set; }
 
-    /// <summary>Its value is known.</summary>
+    /// <summary>True once <see cref="Value"/> is final.</summary>
     public bool IsDone { get; set; }
 
-    /// <summary>The value; null for nothing.</summary>
+    /// <summary>The resolved value; null if the key is undefined.</summary>
     public HoconValue? Value { get; set; }
 
-    /// <summary>This place as it was before layer <paramref name="count"/>.</summary>
+    /// <summary>Returns a slot with only the first <paramref name="count"/> layers.</summary>
     public Slot Before(int count)
     {
         if (!Earlier.TryGetValue(count, out var before))

@@ -3,11 +3,12 @@ using System.Text;
 
 namespace Ha.Hocon;
 
-/// <summary>Reads text in quotes, in three quotes, and without quotes.</summary>
+/// <summary>Parses HOCON's quoted, triple-quoted and unquoted strings.</summary>
 internal static class HoconStrings
 {
-    /// <summary>Text in quotes, from the quote on; null after an error.</summary>
-    /// <param name="warnsOfSubstitutions">False where ${ in quotes is certainly meant so (keys, file names).</param>
+    /// <summary>Parses a quoted string, starting at its opening quote. Returns null after an error.</summary>
+    /// <param name="warnsOfSubstitutions">True to warn that ${ inside quotes is not substituted; false for keys and
+    /// file names.</param>
     public static string? Quoted(HoconText text, DiagnosticList diagnostics, bool warnsOfSubstitutions = false)
     {
         var at = text.At;
@@ -52,9 +53,9 @@ internal static class HoconStrings
         return result;
     }
 
-    /// <summary>Text without quotes, up to what cannot belong to it; null after an error. Blanks inside belong to it,
-    /// those at its end do not.</summary>
-    /// <param name="isFirst">False where another value stands before it on the same line.</param>
+    /// <summary>Parses an unquoted string, keeping inner whitespace but not trailing whitespace. Returns null after an
+    /// error.</summary>
+    /// <param name="isFirst">False if another part of the same value precedes the string.</param>
     public static HoconNode.Scalar? Unquoted(HoconText text, bool isFirst, DiagnosticList diagnostics)
     {
         var at = text.At;
@@ -95,7 +96,7 @@ internal static class HoconStrings
         return null;
     }
 
-    // The one place where a plus may stand: 1e+3, which is a number in JSON.
+    // An unquoted plus sign is allowed only in the exponent of a JSON number, such as 1e+3.
     private static bool IsPlusOfExponent(HoconText text, StringBuilder letters) =>
         text.Here == '+' && char.IsAsciiDigit(text.Ahead(1)) && letters.Length >= 2 && letters[^1] is 'e' or 'E'
         && HoconScalar.IsNumberText(letters.ToString(0, letters.Length - 1));
@@ -131,7 +132,7 @@ internal static class HoconStrings
             whole == "+INFINITY" ? "write INFINITY" : $"put it in quotes: {QuotedForm(whole)}");
     }
 
-    /// <summary>A text as it is written in quotes.</summary>
+    /// <summary>Returns the string quoted and escaped.</summary>
     public static string QuotedForm(string text)
     {
         var quoted = new StringBuilder("\"");

@@ -2,14 +2,14 @@ using System.Globalization;
 
 namespace Ha.Hocon;
 
-/// <summary>A text that is read letter by letter, with the place of each.</summary>
+/// <summary>A cursor over HOCON source text that tracks the line and column.</summary>
 internal sealed class HoconText(string file, string text)
 {
     private const string ForbiddenUnquoted = "$\"{}[]:=,+#`^?!@*&\\\0";
 
     private Mark _mark = new(0, 1, 1);
 
-    /// <summary>A point in the text to come back to.</summary>
+    /// <summary>A saved cursor position, for backtracking.</summary>
     internal readonly record struct Mark(int Index, int Line, int Column);
 
     public Position At => new(file, _mark.Line, _mark.Column);
@@ -18,12 +18,12 @@ internal sealed class HoconText(string file, string text)
 
     public bool IsEnd => _mark.Index >= text.Length;
 
-    /// <summary>The letter here; zero at the end.</summary>
+    /// <summary>The current character; NUL at the end of the text.</summary>
     public char Here => Ahead(0);
 
     public bool IsComment => Here == '#' || (Here == '/' && Ahead(1) == '/');
 
-    /// <summary>The letter further on; zero past the end.</summary>
+    /// <summary>Returns the character at the given offset from the cursor; NUL past the end.</summary>
     public char Ahead(int count) => _mark.Index + count < text.Length ? text[_mark.Index + count] : '\0';
 
     public bool StartsWith(string what) => string.CompareOrdinal(text, _mark.Index, what, 0, what.Length) == 0;
@@ -32,7 +32,7 @@ internal sealed class HoconText(string file, string text)
 
     public void GoBack(Mark mark) => _mark = mark;
 
-    /// <summary>Takes one letter.</summary>
+    /// <summary>Consumes and returns the current character.</summary>
     public char Take()
     {
         var letter = text[_mark.Index];
@@ -50,7 +50,7 @@ internal sealed class HoconText(string file, string text)
         }
     }
 
-    /// <summary>True when what begins at a mark follows a comma on the same line.</summary>
+    /// <summary>True if the text at the mark follows a comma on the same line.</summary>
     public bool IsAfterComma(Mark mark)
     {
         var index = mark.Index - 1;
@@ -64,8 +64,8 @@ internal sealed class HoconText(string file, string text)
 
     public void SkipToEnd() => _mark = _mark with { Index = text.Length };
 
-    /// <summary>Blanks as the language has them: Unicode's spaces and separators, control blanks, the byte order mark;
-    /// not the line feed.</summary>
+    /// <summary>True for HOCON whitespace other than the line feed: Unicode spaces and separators, ASCII control
+    /// whitespace, and the byte order mark.</summary>
     public static bool IsBlank(char letter) => letter switch
     {
         ' ' or '\t' or '\v' or '\f' or '\r' or '\u001c' or '\u001d' or '\u001e' or '\u001f' or '\ufeff' => true,
@@ -74,13 +74,13 @@ internal sealed class HoconText(string file, string text)
             or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator,
     };
 
-    /// <summary>Letters that unquoted text may not have.</summary>
+    /// <summary>True if the character is not allowed in an unquoted string.</summary>
     public static bool IsForbidden(char letter) => ForbiddenUnquoted.Contains(letter, StringComparison.Ordinal);
 
-    /// <summary>A letter as a message can show it.</summary>
+    /// <summary>Formats a character for a message, showing control characters as U+XXXX.</summary>
     public static string Show(char letter) => letter < ' ' ? $"U+{(int)letter:X4}" : letter.ToString();
 
-    /// <summary>Skips blanks, but neither comments nor line feeds.</summary>
+    /// <summary>Skips whitespace, but not comments or line feeds.</summary>
     public void SkipBlanksOnly()
     {
         while (!IsEnd && IsBlank(Here))
@@ -89,7 +89,7 @@ internal sealed class HoconText(string file, string text)
         }
     }
 
-    /// <summary>Skips blanks and comments; line feeds, too, where told.</summary>
+    /// <summary>Skips whitespace and comments, and also line feeds if <paramref name="overLines"/> is true.</summary>
     public void SkipBlanks(bool overLines)
     {
         while (!IsEnd)

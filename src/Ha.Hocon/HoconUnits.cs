@@ -2,21 +2,21 @@ using System.Globalization;
 
 namespace Ha.Hocon;
 
-/// <summary>A length of calendar time.</summary>
+/// <summary>A calendar period in years, months and days.</summary>
 public readonly record struct HoconPeriod(int Years, int Months, int Days);
 
-/// <summary>Lengths of time, sizes and booleans as text. Source: the HOCON specification, "Units format"; Pacemaker's
-/// spellings and ISO 8601 beside them.</summary>
+/// <summary>Parses and formats durations, sizes and booleans. Follows "Units format" in the HOCON specification, and
+/// also accepts Pacemaker's unit names and ISO 8601 durations.</summary>
 public static class HoconUnits
 {
     private const decimal MaxMilliseconds = 86_400_000m * 36_500;
 
-    /// <summary>Reads a length of time.</summary>
-    /// <param name="text">Such as 500ms, 1.5s, 10 minutes, PT30S.</param>
-    /// <param name="bareUnit">Unit of a number that has none (HOCON's own is ms); null refuses such numbers, other than
-    /// 0. </param>
-    /// <param name="value">The length.</param>
-    /// <returns>Why not; empty when it was read.</returns>
+    /// <summary>Parses a duration.</summary>
+    /// <param name="text">Text such as 500ms, 1.5s, 10 minutes or PT30S.</param>
+    /// <param name="bareUnit">The unit of a number without one (ms in standard HOCON); null to reject such numbers,
+    /// except 0.</param>
+    /// <param name="value">The parsed duration.</param>
+    /// <returns>An error message; empty on success.</returns>
     public static string TryDuration(string text, string? bareUnit, out TimeSpan value)
     {
         value = TimeSpan.Zero;
@@ -63,7 +63,7 @@ public static class HoconUnits
         return "";
     }
 
-    /// <summary>A length of time in the largest unit that says it exactly: 10m, 1500ms, 0.</summary>
+    /// <summary>Formats a duration in the largest unit that represents it exactly, such as 10m, 1500ms or 0.</summary>
     public static string Show(TimeSpan value)
     {
         foreach (var (unit, ticks) in ((string, long)[])[
@@ -79,8 +79,8 @@ public static class HoconUnits
         return value.Ticks == 0 ? "0" : string.Create(CultureInfo.InvariantCulture, $"{value.Ticks * 100}ns");
     }
 
-    /// <summary>Reads a size in bytes: 512K and 512KiB are powers of two, 512kB is a power of ten.</summary>
-    /// <returns>Why not; empty when it was read.</returns>
+    /// <summary>Parses a size in bytes. The units K and KiB mean 1024, and kB means 1000.</summary>
+    /// <returns>An error message; empty on success.</returns>
     public static string TrySize(string text, out long value)
     {
         value = 0;
@@ -104,8 +104,8 @@ public static class HoconUnits
         return "";
     }
 
-    /// <summary>Reads a length of calendar time: days (also without a unit), weeks, months, years.</summary>
-    /// <returns>Why not; empty when it was read.</returns>
+    /// <summary>Parses a calendar period in days (the default unit), weeks, months or years.</summary>
+    /// <returns>An error message; empty on success.</returns>
     public static string TryPeriod(string text, out HoconPeriod value)
     {
         value = default;
@@ -135,7 +135,7 @@ public static class HoconUnits
         }
     }
 
-    /// <summary>The six words of a boolean; null for any other text.</summary>
+    /// <summary>Parses true, yes, on, false, no or off; null for any other text.</summary>
     public static bool? Boolean(string text) => text switch
     {
         "true" or "yes" or "on" => true,

@@ -1,22 +1,22 @@
 namespace Ha.Hocon;
 
-/// <summary>A value after everything was merged and substituted, with the place that it comes from.</summary>
+/// <summary>A HOCON value after merging and substitution, with its source position.</summary>
 public abstract class HoconValue
 {
     private protected HoconValue(Position at) => At = at;
 
-    /// <summary>Where it was written.</summary>
+    /// <summary>The source position of the value.</summary>
     public Position At { get; }
 
-    /// <summary>How much room it takes: letters of text, and some for each element; shared parts count each
-    /// time.</summary>
+    /// <summary>The approximate size, for the expansion limit: string characters plus 16 for each value. Shared values
+    /// count once for each use.</summary>
     internal long Weight { get; private protected init; }
 
-    /// <summary>What kind it is, in words.</summary>
+    /// <summary>The value's type as a phrase for messages, such as "a list".</summary>
     public abstract string Kind { get; }
 }
 
-/// <summary>Text, a number, a boolean or null, as it was written.</summary>
+/// <summary>A HOCON string, number, boolean or null, stored as its source text.</summary>
 public sealed class HoconScalar : HoconValue
 {
     internal HoconScalar(Position at, string text, bool isQuoted)
@@ -27,20 +27,20 @@ public sealed class HoconScalar : HoconValue
         IsQuoted = isQuoted;
     }
 
-    /// <summary>The text: of a number exactly as written (0600, 1.10).</summary>
+    /// <summary>The text of the value. Numbers are kept exactly as written (0600, 1.10).</summary>
     public string Text { get; }
 
-    /// <summary>It stood in quotes, or was put together with other text: then it is no number and no boolean by itself.
-    /// </summary>
+    /// <summary>True if the value was quoted or concatenated. It is then a string, even if it looks like a number or a
+    /// boolean.</summary>
     public bool IsQuoted { get; }
 
-    /// <summary>The literal null.</summary>
+    /// <summary>True for the unquoted literal null.</summary>
     public bool IsNull => !IsQuoted && Text == "null";
 
-    /// <summary>The literals true and false.</summary>
+    /// <summary>True for the unquoted literals true and false.</summary>
     public bool IsBoolean => !IsQuoted && Text is ("true" or "false");
 
-    /// <summary>A number of JSON, not in quotes.</summary>
+    /// <summary>True for an unquoted JSON number.</summary>
     public bool IsNumber => !IsQuoted && IsNumberText(Text);
 
     /// <inheritdoc/>
@@ -89,7 +89,7 @@ public sealed class HoconScalar : HoconValue
     }
 }
 
-/// <summary>A list.</summary>
+/// <summary>A HOCON list.</summary>
 public sealed class HoconArray : HoconValue
 {
     internal HoconArray(Position at, IReadOnlyList<HoconValue> items)
@@ -99,14 +99,14 @@ public sealed class HoconArray : HoconValue
         Weight = items.Aggregate(16L, (sum, item) => Math.Min(sum + item.Weight, int.MaxValue));
     }
 
-    /// <summary>The elements.</summary>
+    /// <summary>The elements of the list.</summary>
     public IReadOnlyList<HoconValue> Items { get; }
 
     /// <inheritdoc/>
     public override string Kind => "a list";
 }
 
-/// <summary>An object. Its fields keep the order of their first mention.</summary>
+/// <summary>A HOCON object.</summary>
 public sealed class HoconObject : HoconValue
 {
     private readonly Dictionary<string, HoconField> _byName;
@@ -119,19 +119,19 @@ public sealed class HoconObject : HoconValue
         _byName = fields.ToDictionary(field => field.Name, StringComparer.Ordinal);
     }
 
-    /// <summary>The fields.</summary>
+    /// <summary>The fields, in order of first appearance.</summary>
     public IReadOnlyList<HoconField> Fields { get; }
 
     /// <inheritdoc/>
     public override string Kind => "an object";
 
-    /// <summary>A field's value; null when there is none.</summary>
+    /// <summary>Returns a field's value; null if the field does not exist.</summary>
     public HoconValue? Get(string name) => _byName.GetValueOrDefault(name)?.Value;
 }
 
-/// <summary>One field.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Value">Its value.</param>
-/// <param name="At">Where its name was written last.</param>
-/// <param name="Files">Files that it was written in, in order.</param>
+/// <summary>A field of a HOCON object.</summary>
+/// <param name="Name">The key.</param>
+/// <param name="Value">The value.</param>
+/// <param name="At">The position of the key's last occurrence.</param>
+/// <param name="Files">The files in which the key occurs, in order.</param>
 public sealed record HoconField(string Name, HoconValue Value, Position At, IReadOnlyList<string> Files);

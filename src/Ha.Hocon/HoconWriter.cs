@@ -2,26 +2,27 @@ using System.Text;
 
 namespace Ha.Hocon;
 
-/// <summary>Values made by a program, and their text. What is written is read back as the same value.</summary>
+/// <summary>Creates HOCON values in code and formats them as text that parses back to the same values.</summary>
 public static class HoconWriter
 {
     private static readonly Position s_nowhere = new("", 0, 0);
 
-    /// <summary>A text; it is written in quotes only where it needs them.</summary>
+    /// <summary>Creates a string value, which is quoted on output only if necessary.</summary>
     public static HoconValue Text(string text) => new HoconScalar(s_nowhere, text, isQuoted: !IsPlain(text));
 
-    /// <summary>The literal null.</summary>
+    /// <summary>Creates the literal null.</summary>
     public static HoconValue Null() => new HoconScalar(s_nowhere, "null", isQuoted: false);
 
-    /// <summary>A list.</summary>
+    /// <summary>Creates a list.</summary>
     public static HoconValue List(IEnumerable<HoconValue> items) => new HoconArray(s_nowhere, [.. items]);
 
-    /// <summary>An object; of two fields with one name the first stays.</summary>
+    /// <summary>Creates an object. If two fields have the same name, the first is kept.</summary>
     public static HoconObject Object(IEnumerable<(string Name, HoconValue Value)> fields) =>
         new(s_nowhere, [.. fields.DistinctBy(field => field.Name)
             .Select(field => new HoconField(field.Name, field.Value, s_nowhere, []))]);
 
-    /// <summary>A document: one field a line, objects of one level indented by two.</summary>
+    /// <summary>Formats a document with one field on each line and two-space indentation. Small objects of scalars stay
+    /// on one line.</summary>
     public static string Document(HoconObject root)
     {
         var text = new StringBuilder();
@@ -29,7 +30,7 @@ public static class HoconWriter
         return text.ToString();
     }
 
-    /// <summary>A value on one line.</summary>
+    /// <summary>Formats a value on a single line.</summary>
     public static string Line(HoconValue value) => value switch
     {
         HoconScalar scalar => scalar.IsQuoted ? HoconStrings.QuotedForm(scalar.Text) : scalar.Text,
@@ -39,7 +40,7 @@ public static class HoconWriter
         _ => "",
     };
 
-    /// <summary>A key, in quotes where it needs them.</summary>
+    /// <summary>Formats a key, quoting it if necessary.</summary>
     public static string Key(string name)
     {
         var isPlain = name.Length > 0 && name != "include"

@@ -1,17 +1,17 @@
 namespace Ha.Hocon;
 
-/// <summary>include "name", include file("name"), include required(...): how it is written.</summary>
+/// <summary>Parses HOCON include statements: include "name", include file("name") and include required(...).</summary>
 internal static class IncludeStatement
 {
     private const string Word = "include";
 
-    /// <summary>True where the word stands alone at the start of a field.</summary>
+    /// <summary>True if the cursor is at the keyword "include" as a separate word.</summary>
     public static bool IsHere(HoconText text) =>
         text.StartsWith(Word) && (
             HoconText.IsBlank(text.Ahead(Word.Length)) || text.Ahead(Word.Length) is '"' or '\n' or '=' or ':' or '{');
 
-    /// <summary>Reads the statement and the files that it names; false after an error in the statement
-    /// itself.</summary>
+    /// <summary>Parses the statement and adds the entries of the included files. Returns false if the statement itself
+    /// has a syntax error.</summary>
     public static bool Parse(
         HoconText text, HoconIncludes includes, IReadOnlyList<string> path, List<HoconNode.Entry> entries,
         DiagnosticList diagnostics)

@@ -2,15 +2,14 @@ using System.Text;
 
 namespace Ha.Hocon;
 
-/// <summary>Texts as editors save them: some, on Windows above all, write UTF-16 and say so by a mark at the beginning.
-/// </summary>
+/// <summary>Decodes text files that may start with a byte order mark (BOM). Some editors, mainly on Windows, save files
+/// as UTF-16 with a BOM.</summary>
 public static class MarkedText
 {
-    /// <summary>The text of a file that somebody saved: what its mark says, else UTF-8. The mark itself is left out.
-    /// </summary>
+    /// <summary>Decodes a file as UTF-16 if it has a UTF-16 BOM, and otherwise as UTF-8. The BOM is removed.</summary>
     public static string Of(byte[] bytes) => (Utf16(bytes) ?? Encoding.UTF8.GetString(bytes)).TrimStart('\ufeff');
 
-    /// <summary>UTF-16 with its mark; null for anything else.</summary>
+    /// <summary>Decodes UTF-16 with a BOM; returns null for any other input.</summary>
     internal static string? Utf16(byte[] bytes) => bytes switch
     {
         [0xff, 0xfe, ..] => Encoding.Unicode.GetString(bytes),

@@ -3,20 +3,20 @@ using System.Text;
 
 namespace Ha.Hocon;
 
-/// <summary>Text from outside, made safe to show: in a terminal, a log line or a mail, it can be nothing but text. What
-/// would steer a terminal, end a line or turn the direction of reading is written out.</summary>
+/// <summary>Sanitizes untrusted text for terminals, logs and email. Characters that could control a terminal, end a
+/// line or change the text direction are written as \uXXXX escapes.</summary>
 public static class PlainText
 {
-    /// <summary>True for a character that does something instead of being seen: control characters, ends of lines and
-    /// paragraphs, and those that turn the direction of reading (Unicode's bidirectional controls).</summary>
+    /// <summary>True for control characters, line and paragraph separators, and Unicode bidirectional
+    /// controls.</summary>
     public static bool IsHidden(char letter) => char.IsControl(letter)
         || letter is '\u2028' or '\u2029' or '\u061c' or '\u200e' or '\u200f'
             or (>= '\u202a' and <= '\u202e') or (>= '\u2066' and <= '\u2069');
 
-    /// <summary>One line: nothing in it ends the line.</summary>
+    /// <summary>Sanitizes text for a single line, escaping newlines and tabs too.</summary>
     public static string Line(string text) => Of(text, keepsLines: false);
 
-    /// <summary>Several lines, with their tabs: only what ends a line stays.</summary>
+    /// <summary>Sanitizes multi-line text, keeping newlines and tabs.</summary>
     public static string Lines(string text) => Of(text, keepsLines: true);
 
     private static string Of(string text, bool keepsLines)

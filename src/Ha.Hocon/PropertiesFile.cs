@@ -3,7 +3,8 @@ using System.Text;
 
 namespace Ha.Hocon;
 
-/// <summary>Java properties: name=value lines; dots nest; all values are text; an object wins over a value.</summary>
+/// <summary>Parses an included Java properties file of name=value lines. Dots in a name create nested objects, all
+/// values are strings, and an object overrides a value with the same name.</summary>
 internal static class PropertiesFile
 {
     public static IReadOnlyList<HoconNode.Entry> Read(string file, string text)
@@ -40,7 +41,7 @@ internal static class PropertiesFile
             entries.Add((path, new HoconNode.Entry(at, path[0], node)));
         }
 
-        // An object wins over a value of the same name, whatever the order: what has children is no value.
+        // Drop a value whose name is also the prefix of other names, regardless of their order.
         var inner = entries
             .SelectMany(
                 item => Enumerable.Range(1, item.Path.Length - 1).Select(count => string.Join('.', item.Path[..count])))

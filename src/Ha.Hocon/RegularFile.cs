@@ -3,20 +3,21 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Ha.Hocon;
 
-/// <summary>A file that a text of somebody names: read in seconds or not at all, and never more than a limit. A pipe, a
-/// socket or a device in its place is refused, not waited for.</summary>
-/// <param name="Bytes">What is in it.</param>
-/// <param name="UserId">Whose it is.</param>
-/// <param name="Mode">Who may do what with it.</param>
+/// <summary>The content of a regular file at a user-supplied path, read with a timeout and a size limit. A pipe, socket
+/// or device is rejected without blocking.</summary>
+/// <param name="Bytes">The file's content.</param>
+/// <param name="UserId">The owner's user ID.</param>
+/// <param name="Mode">The permission bits.</param>
 public sealed partial record RegularFile(byte[] Bytes, uint UserId, UnixFileMode Mode)
 {
     private const int ReadOnlyWithoutWaiting = 0x80000 | 0x800 | 0x100; // O_CLOEXEC, O_NONBLOCK, O_NOCTTY
 
-    /// <summary>Reads it.</summary>
-    /// <param name="path">Where it is.</param>
-    /// <param name="most">How many bytes it may have.</param>
-    /// <param name="file">The file; null where it cannot be taken.</param>
-    /// <returns>Empty, or why not, as the end of a sentence that begins with its name.</returns>
+    /// <summary>Reads a file with a timeout.</summary>
+    /// <param name="path">The file's path.</param>
+    /// <param name="most">The maximum size in bytes.</param>
+    /// <param name="file">The file; null on failure.</param>
+    /// <returns>Empty on success; otherwise an error phrase to append to the file name, such as "is a pipe, not a
+    /// file".</returns>
     public static string Read(string path, int most, out RegularFile? file)
     {
         file = null;
@@ -29,7 +30,7 @@ public sealed partial record RegularFile(byte[] Bytes, uint UserId, UnixFileMode
         return read.Refusal;
     }
 
-    /// <summary>The same for who may wait as long as the file system does.</summary>
+    /// <summary>Like <see cref="Read"/>, but on the calling thread and without a timeout.</summary>
     internal static string ReadHere(string path, int most, out RegularFile? file)
     {
         file = null;
@@ -54,7 +55,8 @@ public sealed partial record RegularFile(byte[] Bytes, uint UserId, UnixFileMode
             return $"is a {facts.Kind.ToString().ToLowerInvariant()}, not a file";
         }
 
-        // Its length may be a lie, as in /proc, or grow: what comes counts.
+        // The reported size can be wrong, as in /proc, or the file can grow, so enforce the limit on the bytes actually
+        // read.
         var bytes = new byte[(int)Math.Min(most, Math.Max(facts.Length, 4095)) + 1];
         var length = 0;
         try

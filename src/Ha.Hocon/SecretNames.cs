@@ -2,21 +2,21 @@ using System.Text.RegularExpressions;
 
 namespace Ha.Hocon;
 
-/// <summary>Which names hold secrets: no output shows their values.</summary>
+/// <summary>Recognizes the parameter names whose values are secrets and must never be displayed.</summary>
 public static partial class SecretNames
 {
-    // Parts of a name, between its dashes: as agents and fence agents call what only they should know.
+    // Name components that resource agents and fence agents use for secrets.
     private static readonly HashSet<string> s_words = new(StringComparer.OrdinalIgnoreCase)
     {
         "pass", "passwd", "password", "passphrase", "passcode", "pw", "pwd", "psw", "secret", "secrets", "token",
         "key", "apikey", "authkey", "accesskey", "privkey", "credential", "credentials", "community",
     };
 
-    // A place where something is, and no secret itself.
+    // A name that ends in one of these, such as password_file, refers to a secret but does not contain one.
     private static readonly string[] s_places = ["script", "file", "path", "dir", "folder", "mode", "id", "name", "empty"];
     private static readonly char[] s_digits = [.. "0123456789"];
 
-    /// <summary>True for a name whose value no output may show.</summary>
+    /// <summary>True if the name denotes a secret.</summary>
     public static bool Has(string name)
     {
         var parts = Border().Split(name).Select(part => part.TrimEnd(s_digits)).Where(part => part.Length > 0).ToList();
@@ -30,7 +30,7 @@ public static partial class SecretNames
                     || part.Contains("token", StringComparison.OrdinalIgnoreCase)));
     }
 
-    /// <summary>True for a line of a text that gives such a name a value.</summary>
+    /// <summary>True if a line of text assigns a value to a secret name.</summary>
     public static bool AreSetIn(string line)
     {
         foreach (var match in Assignment().EnumerateMatches(line))

@@ -1,16 +1,16 @@
 namespace Ha.Hocon;
 
-/// <summary>Finds what was probably meant.</summary>
+/// <summary>Finds "did you mean" suggestions for misspelled names.</summary>
 public static class Suggestion
 {
     private const int MaxDistance = 2;
 
-    /// <summary>"did you mean x?", or nothing.</summary>
+    /// <summary>Returns "did you mean X?", or an empty string if no known word is close enough.</summary>
     public static string For(string written, IEnumerable<string> known) =>
         Nearest(written, known) is { } best ? $"did you mean {best}?" : "";
 
-    /// <summary>The known word that is at most two edits away, and at most a third of its length; null for none. Of
-    /// several the nearest, then the first in ordinal order.</summary>
+    /// <summary>Returns the closest known word whose edit distance is at most two and at most a third of the longer
+    /// word's length; null if there is none. Ties are broken in ordinal order.</summary>
     public static string? Nearest(string written, IEnumerable<string> known)
     {
         string? best = null;
@@ -36,7 +36,8 @@ public static class Suggestion
         return best;
     }
 
-    /// <summary>How many letters must be inserted, removed, replaced or swapped.</summary>
+    /// <summary>Returns the edit distance: the number of insertions, deletions, substitutions and adjacent
+    /// transpositions.</summary>
     public static int Distance(string left, string right)
     {
         var rows = new int[left.Length + 1, right.Length + 1];

@@ -2,30 +2,31 @@ using System.Collections.Concurrent;
 
 namespace Ha.Hocon;
 
-/// <summary>Looks at a place of the file system beside the caller, and only for a while. At a mount whose server is
-/// gone the kernel waits until that is back, and nothing ends it: the look stays there, with its thread, and nobody
-/// else waits for the same place meanwhile.</summary>
+/// <summary>Runs a file system read on a separate thread with a timeout. On a network mount whose server is down, the
+/// kernel blocks until the server returns and the call cannot be canceled. The thread then stays blocked, and further
+/// calls for the same path fail at once.</summary>
 public static class TimedLook
 {
-    /// <summary>How long a file system has for its answer.</summary>
+    /// <summary>The default timeout.</summary>
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
 
-    /// <summary>What is said of a place that gives none, after its name.</summary>
+    /// <summary>The error phrase to append to a path that timed out.</summary>
     public const string NoAnswer = "does not answer; it may be on a mount whose server is gone";
 
-    /// <summary>How many places may keep a thread at a time; while there are so many, no place is asked.</summary>
+    /// <summary>The maximum number of blocked threads. At this limit, every call fails at once.</summary>
     private const int MaxSilent = 1000;
 
     private static readonly ConcurrentDictionary<string, Task> s_silent = new(StringComparer.Ordinal);
 
-    /// <summary>Looks.</summary>
-    /// <param name="place">The path that is looked at.</param>
-    /// <param name="look">Reads what is there, and changes nothing: it may end when nobody expects it any more. What it
-    /// throws in time comes back.</param>
-    /// <param name="answer">What it found.</param>
-    /// <param name="limit">How long to wait; <see cref="Limit"/> for none.</param>
-    /// <param name="threads">Gives a thread at once; null for a new one, which has the caller's rights.</param>
-    /// <returns>False when no answer came in time.</returns>
+    /// <summary>Runs a file system read with a timeout.</summary>
+    /// <param name="place">The path being accessed.</param>
+    /// <param name="look">The read. It must have no side effects, because it may complete long after the timeout. An
+    /// exception thrown before the timeout is rethrown.</param>
+    /// <param name="answer">The result of the read.</param>
+    /// <param name="limit">The timeout; null for <see cref="Limit"/>.</param>
+    /// <param name="threads">A scheduler that starts tasks immediately; null for a new thread, which has the caller's
+    /// credentials.</param>
+    /// <returns>False if the read timed out or the path is still blocked.</returns>
     public static bool Try<T>(
         string place, Func<T> look, out T answer, TimeSpan? limit = null, TaskScheduler? threads = null)
     {

@@ -6,9 +6,9 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Ha.Mariadb;
 
-/// <summary>The way of a copy from one host to another: encrypted, and open to one certificate alone, whose fingerprint
-/// came through the cluster's log. Pieces have their length before them; the last one says whether all is
-/// there.</summary>
+/// <summary>The TLS connection over which a backup is streamed from one host to another. Each side accepts only one
+/// certificate, whose fingerprint it received through the cluster log. The data is sent in length-prefixed chunks, and
+/// the final chunk indicates whether the backup is complete.</summary>
 internal sealed class CopyLink : IDisposable
 {
     private const int PieceBytes = 256 * 1024;
@@ -18,21 +18,23 @@ internal sealed class CopyLink : IDisposable
 
     private readonly X509Certificate2 _own;
 
-    /// <summary>Makes a certificate for this one copy.</summary>
+    /// <summary>Creates a self-signed certificate that is used for this transfer only.</summary>
     public CopyLink(TimeProvider time)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var now = time.GetUtcNow();
 
-        // Hosts' clocks differ; who may speak is known by the fingerprint.
+        // Backdated because the hosts' clocks may differ. The peer is authenticated by fingerprint, not by validity
+        // dates.
         _own = new CertificateRequest("CN=ha", key, HashAlgorithmName.SHA256).CreateSelfSigned(now - s_validFor, now + s_validFor);
         Fingerprint = Of(_own);
     }
 
-    /// <summary>By which the other side knows this one.</summary>
+    /// <summary>The SHA-256 fingerprint by which the peer authenticates this side.</summary>
     public string Fingerprint { get; }
 
-    /// <summary>Meets who connects; throws where it is not the one with this fingerprint.</summary>
+    /// <summary>Performs the server side of the TLS handshake. Throws if the peer's certificate does not match the
+    /// fingerprint.</summary>
     public async Task<SslStream> Meet(Socket socket, string fingerprint, CancellationToken cancel)
     {
         var link = Open(socket, fingerprint);
@@ -42,7 +44,8 @@ internal sealed class CopyLink : IDisposable
         return link;
     }
 
-    /// <summary>Greets who was connected to; throws where it is not the one with this fingerprint.</summary>
+    /// <summary>Performs the client side of the TLS handshake. Throws if the peer's certificate does not match the
+    /// fingerprint.</summary>
     public async Task<SslStream> Greet(Socket socket, string fingerprint, CancellationToken cancel)
     {
         var link = Open(socket, fingerprint);
@@ -55,7 +58,8 @@ internal sealed class CopyLink : IDisposable
         return link;
     }
 
-    /// <summary>Sends all that a program says, and whether it ended well.</summary>
+    /// <summary>Sends the entire output of the backup program, followed by a flag that indicates whether the program
+    /// succeeded.</summary>
     public static async Task Send(Stream from, SslStream link, Func<Task<bool>> endedWell, CancellationToken cancel)
     {
         var piece = new byte[sizeof(int) + PieceBytes];
@@ -70,12 +74,13 @@ internal sealed class CopyLink : IDisposable
         piece[sizeof(int)] = await endedWell().ConfigureAwait(false) ? AllThere : (byte)0;
         await link.WriteAsync(piece.AsMemory(0, sizeof(int) + 1), cancel).ConfigureAwait(false);
 
-        // Who closes before the other side has read all takes the rest back.
+        // Wait for the receiver's confirmation: closing the socket before the receiver has read everything can discard
+        // unread data.
         await link.ReadExactlyAsync(piece.AsMemory(0, 1), cancel).ConfigureAwait(false);
     }
 
-    /// <summary>Gives all that comes to a program.</summary>
-    /// <returns>True where all of it came, and its sender ended well.</returns>
+    /// <summary>Writes the received data to the given stream.</summary>
+    /// <returns>True if all data arrived and the sending program succeeded.</returns>
     public static async Task<bool> Receive(SslStream link, Stream to, CancellationToken cancel)
     {
         var piece = new byte[PieceBytes];

@@ -2,26 +2,30 @@ using System.Globalization;
 
 namespace Ha.Mariadb;
 
-/// <summary>What the agent keeps beside the data, since the server's own files do not say it.</summary>
-/// <param name="Identity">Which database this is: the same on all nodes, made at the first promotion.</param>
-/// <param name="Era">The last promotion whose history the data is a part of. Of two servers the one with the later era
-/// has more, then the one with the higher transaction number.</param>
-/// <param name="Run">The run of the server for which the data has every row that it acknowledged: what a replica has
-/// received and not applied is lost when its server ends. <see cref="Rest"/>, <see cref="Copy"/>, or empty where rows may
-/// be missing.</param>
-/// <param name="Gtid">Where the log ended at a clean stop, or where a copy begins; empty otherwise.</param>
+/// <summary>The marker file that the agent keeps in the data directory, with replication state that the server's own
+/// files do not record.</summary>
+/// <param name="Identity">The database's identifier. It is created at the first promotion and is the same on all
+/// nodes.</param>
+/// <param name="Era">The number of the latest promotion whose history this data belongs to. Of two servers, the one
+/// with the higher era is ahead; within an era, the one with the higher transaction number.</param>
+/// <param name="Run">The server run during which the data is known to contain every acknowledged row. This matters
+/// because a replica loses received but unapplied transactions when it exits. May also be <see cref="Rest"/>,
+/// <see cref="Copy"/>, or empty if rows may be missing.</param>
+/// <param name="Gtid">The binlog position at a clean shutdown, or the position of a fresh copy; otherwise
+/// empty.</param>
 public sealed record DataMark(ulong Identity, int Era, string Run, string Gtid)
 {
-    /// <summary>The server was stopped, and had applied all that it had.</summary>
+    /// <summary>The <see cref="Run"/> value for data with no unapplied transactions, such as after a clean
+    /// shutdown.</summary>
     public const string Rest = "rest";
 
-    /// <summary>A fresh copy that no server has used yet.</summary>
+    /// <summary>The <see cref="Run"/> value for a fresh copy that no server has used yet.</summary>
     public const string Copy = "copy";
 
-    /// <summary>On one line: "7301234567890 5 4711.123456 -".</summary>
+    /// <summary>The marker as one line, such as "7301234567890 5 4711.123456 -".</summary>
     public string Text => string.Create(CultureInfo.InvariantCulture, $"{Identity} {Era} {Word(Run)} {Word(Gtid)}");
 
-    /// <summary>Reads the line; null for anything else.</summary>
+    /// <summary>Parses the format of <see cref="Text"/>. Returns null if the text is invalid.</summary>
     public static DataMark? Parse(string text) =>
         text.Trim().Split(' ') is [var identityText, var eraText, { Length: > 0 } run, { Length: > 0 } gtid]
             && ulong.TryParse(identityText, NumberStyles.None, CultureInfo.InvariantCulture, out var identity)

@@ -3,17 +3,16 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Mariadb;
 
-/// <summary>Transactions as MySQL names them: for each server that wrote some, and each tag, ranges of
-/// numbers.</summary>
+/// <summary>A MySQL GTID set: ranges of transaction numbers for each source server UUID and tag.</summary>
 public sealed record GtidSet
 {
-    /// <summary>No transaction.</summary>
+    /// <summary>The empty set.</summary>
     public static readonly GtidSet Empty = new(Enumerable.Empty<Stretch>());
 
-    // The highest number that a server gives.
+    // The highest transaction number that a server assigns.
     private const long Highest = long.MaxValue - 1;
 
-    // In order; no two of them touch.
+    // Sorted, with overlapping and adjacent ranges merged.
     private readonly ValueList<Stretch> _stretches;
 
     private GtidSet(IEnumerable<Stretch> stretches)
@@ -34,23 +33,24 @@ public sealed record GtidSet
         _stretches = joined.ToValueList();
     }
 
-    /// <summary>It has no transaction.</summary>
+    /// <summary>True if the set contains no transactions.</summary>
     public bool IsEmpty => _stretches.IsEmpty;
 
-    /// <summary>How many it has.</summary>
+    /// <summary>The number of transactions in the set.</summary>
     public ulong Count => _stretches.Aggregate(0UL, (sum, one) => sum + (ulong)(one.Last - one.First + 1));
 
-    /// <summary>As the server reads it, without blanks: "3e11fa47-71ca-11e1-9e33-c80aa9429562:1-5:7".</summary>
+    /// <summary>The set in MySQL's syntax, without spaces, such as
+    /// "3e11fa47-71ca-11e1-9e33-c80aa9429562:1-5:7".</summary>
     public string Text => string.Join(',', _stretches.GroupBy(one => one.Writer, StringComparer.Ordinal)
         .Select(group => group.Key + string.Concat(group.Select(one => one.First == one.Last
             ? string.Create(CultureInfo.InvariantCulture, $":{one.First}")
             : string.Create(CultureInfo.InvariantCulture, $":{one.First}-{one.Last}")))));
 
-    /// <summary>All that a server has written or ever will, without a tag.</summary>
+    /// <summary>Returns every untagged GTID that the given server has assigned or ever can assign.</summary>
     public static GtidSet AllOf(Guid server) => new([new Stretch(server.ToString(), 1, Highest)]);
 
-    /// <summary>Reads a set, also one of gtid_owned, which has "#thread" after each number; null for anything
-    /// else.</summary>
+    /// <summary>Parses a GTID set, including the <c>gtid_owned</c> format, which has "#thread" after each number.
+    /// Returns null if the text is invalid.</summary>
     public static GtidSet? Parse(string text)
     {
         var stretches = new List<Stretch>();
@@ -84,10 +84,10 @@ public sealed record GtidSet
         return new GtidSet(stretches);
     }
 
-    /// <summary>What is in either.</summary>
+    /// <summary>Returns the union of the two sets.</summary>
     public GtidSet With(GtidSet other) => new(_stretches.Concat(other._stretches));
 
-    /// <summary>What is in this one alone.</summary>
+    /// <summary>Returns the transactions of this set that are not in the other set.</summary>
     public GtidSet Without(GtidSet other) => new(_stretches.SelectMany(other.Outside));
 
     private IEnumerable<Stretch> Outside(Stretch whole)

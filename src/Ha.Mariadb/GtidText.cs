@@ -2,21 +2,25 @@ using System.Globalization;
 
 namespace Ha.Mariadb;
 
-/// <summary>Positions in MariaDB's log, as the server writes them: domain-server-number, several with commas. The
-/// cluster uses domain 0 alone, and with gtid_strict_mode its numbers only grow, whoever is primary. MySQL's
-/// positions are a <see cref="GtidSet"/>: in one history their size grows in the same way.</summary>
+/// <summary>Parses and combines GTID positions. MariaDB writes a position as comma-separated domain-server-sequence
+/// triples. The cluster uses only domain 0, and with <c>gtid_strict_mode</c> its sequence numbers only increase, even
+/// across failovers. A MySQL position is a <see cref="GtidSet"/>, whose size increases in the same way within one
+/// history.</summary>
 public static class GtidText
 {
-    /// <summary>Number of the last transaction; 0 for none.</summary>
+    /// <summary>Returns the sequence number in domain 0 (MariaDB) or the size of the GTID set (MySQL); 0 if there are
+    /// no transactions.</summary>
     public static ulong NumberOf(string? text) => PartOf(text) is { } part
         && ulong.TryParse(part[2], NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
             : GtidSet.Parse(text ?? "")?.Count ?? 0;
 
-    /// <summary>Only what the cluster uses of a position; empty for none.</summary>
+    /// <summary>Returns the part of a position that the cluster uses: domain 0 (MariaDB) or the normalized set (MySQL).
+    /// Empty if there is none.</summary>
     public static string Own(string? text) => PartOf(text) is { } part ? string.Join('-', part)
         : GtidSet.Parse(text ?? "")?.Text ?? "";
 
-    /// <summary>The position of a server that has both.</summary>
+    /// <summary>Returns the position of a server that has reached both given positions: the later one (MariaDB) or
+    /// their union (MySQL).</summary>
     public static string Both(string one, string other) =>
         (GtidSet.Parse(one), GtidSet.Parse(other)) is ({ } first, { } second) ? first.With(second).Text
             : Own(NumberOf(one) >= NumberOf(other) ? one : other);

@@ -2,19 +2,21 @@ using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 
-/// <summary>A way to get the primary's data to another host.</summary>
+/// <summary>A method of copying the primary's data to another host, to initialize or rebuild a replica.</summary>
 internal interface IServerCopy
 {
-    /// <summary>The primary was made read-only for a copy, and will take writes again after it.</summary>
+    /// <summary>True if the primary was made read-only for a copy. It accepts writes again when the copy
+    /// ends.</summary>
     bool IsHoldingWrites { get; }
 
-    /// <summary>The primary's part, once in each of its rounds.</summary>
+    /// <summary>Performs the primary's side of copying. Called once in each reconcile pass of the primary.</summary>
     Task Give(CancellationToken cancel);
 
-    /// <summary>Fills an empty folder with the data of this record's primary.</summary>
-    /// <returns>For <see cref="ServerDialect.BeginCopy"/>; and empty, or why it could not be done.</returns>
+    /// <summary>Fills an empty directory with the data of the primary named in the sync record.</summary>
+    /// <returns>The position to pass to <see cref="ServerDialect.BeginCopy"/>, and an error message that is empty on
+    /// success.</returns>
     Task<(string Position, string Error)> Fetch(SyncRecord record, string fresh, CancellationToken cancel);
 
-    /// <summary>Takes away what a copy left that is in the way of the server's start.</summary>
+    /// <summary>Removes leftovers of a copy that would interfere with starting the server.</summary>
     Task ClearUp(CancellationToken cancel);
 }

@@ -2,37 +2,44 @@ using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 
-/// <summary>The transactions of a MySQL server.</summary>
-/// <param name="Server">Under which name it writes its own.</param>
-/// <param name="Logged">Those in its own log.</param>
-/// <param name="Received">Those that it has from the server that it follows, since it was told to.</param>
+/// <summary>The GTID sets of a MySQL server.</summary>
+/// <param name="Server">The <c>server_uuid</c> under which the server logs its own transactions.</param>
+/// <param name="Logged">The transactions in the server's own binlog.</param>
+/// <param name="Received">The transactions received from its current replication source since that source was
+/// configured.</param>
 public sealed record GtidLook(Guid Server, GtidSet Logged, GtidSet Received)
 {
-    /// <summary>All that it has, applied or not.</summary>
+    /// <summary>All transactions that the server has, whether applied or only received.</summary>
     public GtidSet All => Logged.With(Received);
 }
 
-/// <summary>Decides whether MySQL servers have one history: pure. Their positions are how many transactions they have,
-/// and that says who has more only while each has a beginning of the same history. MariaDB's strict mode sees to that
-/// by itself; MySQL lets a server with errant transactions follow. So each primary tells its lineage: all that it has,
-/// and all that it will write.</summary>
+/// <summary>Pure checks that detect diverged histories among MySQL servers.</summary>
+/// <remarks>A MySQL position is a count of transactions, which shows which server is ahead only if every server holds a
+/// prefix of the same history. MariaDB's strict GTID mode guarantees this, but MySQL lets a server with errant
+/// transactions replicate. Each primary therefore publishes its lineage: all GTIDs that it has, plus all that it can
+/// ever assign.</remarks>
 public static class LineageChecks
 {
-    /// <summary>The lineage of a primary; it stays the same while clients write.</summary>
+    /// <summary>Returns a primary's lineage: its logged GTIDs plus all future GTIDs of its UUID. Client writes do not
+    /// change the result.</summary>
     public static GtidSet Of(GtidLook primary) => primary.Logged.With(GtidSet.AllOf(primary.Server));
 
-    /// <summary>What keeps a server from beginning to follow the primary of this lineage.</summary>
+    /// <summary>Returns the server's transactions that are outside the primary's lineage. The server may start
+    /// replicating only if there are none.</summary>
     public static GtidSet Foreign(GtidLook own, GtidSet lineage) => own.All.Without(lineage);
 
-    /// <summary>What was written on a replica itself. A primary may write under other names (gtid_next), which its
-    /// lineage has a moment later: what was received is never errant.</summary>
+    /// <summary>Returns the errant transactions, which were written directly on the replica. Received transactions
+    /// never count as errant, because a primary can write under another UUID (<c>gtid_next</c>) shortly before its
+    /// published lineage includes it.</summary>
     public static GtidSet Errant(GtidLook own, GtidSet lineage) => own.Logged.Without(lineage).Without(own.Received);
 
-    /// <summary>Whether a server may be promoted: it has the most, and that includes each transaction of the voters
-    /// of its era who answered.</summary>
-    /// <param name="view">What it knows.</param>
-    /// <param name="own">What it has.</param>
-    /// <param name="heldBy">What a node had when it answered; null where it did not say.</param>
+    /// <summary>Decides whether a MySQL server may be promoted. In addition to having the highest position, it must
+    /// have every transaction of the synchronous replicas (voters) of its era that answered the promotion
+    /// poll.</summary>
+    /// <param name="view">The candidate's view of the cluster.</param>
+    /// <param name="own">The candidate's transactions.</param>
+    /// <param name="heldBy">Returns the transactions that a node had when it answered, or null if it did not publish
+    /// them.</param>
     public static PromotionAnswer May(PromotionView view, GtidSet own, Func<string, GtidSet?> heldBy)
     {
         var answer = PromotionChecks.May(view);

@@ -3,15 +3,16 @@ using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 
-/// <summary>What MySQL servers tell each other for <see cref="LineageChecks"/>: an era and a set each. Of MariaDB
-/// nothing is told.</summary>
+/// <summary>Publishes and reads the node attributes that <see cref="LineageChecks"/> needs for MySQL. Each value is an
+/// era (promotion number) and a GTID set. Nothing is published for MariaDB.</summary>
 internal sealed class LineageWords(MariadbScene scene)
 {
     private const string LineageName = "lineage";
     private const string HeldName = "held";
 
-    /// <summary>Keeps and tells the lineage of this node's server, which is the primary of this record.</summary>
-    /// <returns>Empty, or why it was not told.</returns>
+    /// <summary>Saves and publishes the lineage of the local server, which must be the primary of the given sync
+    /// record.</summary>
+    /// <returns>An error message, or empty on success.</returns>
     public async Task<string> Tell(SyncRecord record, MariadbLook look, CancellationToken cancel)
     {
         if (look.Sets is not { } sets)
@@ -24,19 +25,22 @@ internal sealed class LineageWords(MariadbScene scene)
         return await Say(LineageName, record, lineage, cancel).ConfigureAwait(false);
     }
 
-    /// <summary>The lineage of this record's primary; null where it has not told it.</summary>
+    /// <summary>Returns the lineage of the sync record's primary, or null if the primary has not published
+    /// it.</summary>
     public GtidSet? Of(SyncRecord record) => Said(record.Primary, LineageName, record);
 
-    /// <summary>Tells which transactions the last report counted; before that report is told.</summary>
-    /// <returns>Empty, or why it was not told.</returns>
+    /// <summary>Publishes the GTID set that the latest data report counted. Call this before publishing that
+    /// report.</summary>
+    /// <returns>An error message, or empty on success.</returns>
     public Task<string> TellHeld(CancellationToken cancel) => scene.Facts.Record is { } record
         && (scene.Process.IsAlive() ? scene.Last?.Sets?.All : GtidSet.Parse(scene.Folder.Mark?.Gtid ?? "")) is { IsEmpty: false } held
             ? Say(HeldName, record, held, cancel) : scene.Facts.Say(HeldName, null, cancel);
 
-    /// <summary>What a node told so under the present primary; null for nothing.</summary>
+    /// <summary>Returns the GTID set that a node published with <see cref="TellHeld"/> under the current primary, or
+    /// null if there is none.</summary>
     public GtidSet? HeldBy(string node) => scene.Facts.Record is { } record ? Said(node, HeldName, record) : null;
 
-    /// <summary>Names what was written on this replica itself; empty for nothing.</summary>
+    /// <summary>Returns a message that lists this replica's errant transactions, or empty if there are none.</summary>
     public string Errant(MariadbLook look) => look.Sets is { } sets && scene.Folder.Lineage is { } lineage
         && scene.Facts.Record is { } record && record.Primary != scene.Facts.Cluster.Self
         && LineageChecks.Errant(sets, lineage) is { IsEmpty: false } errant

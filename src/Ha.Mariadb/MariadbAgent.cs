@@ -6,15 +6,12 @@ using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 
-/// <summary>ha:mariadb: MariaDB or MySQL with semi-synchronous replication as a promotable clone. No acknowledged
-/// transaction is lost: see <see cref="VoterMachine"/>.</summary>
-/// <param name="facts">What it sees of the cluster.</param>
-/// <param name="time">The clock.</param>
-/// <param name="log">Where it tells what it does.</param>
+/// <summary>The <c>ha:mariadb</c> agent, which runs MariaDB or MySQL with semi-synchronous replication as a promotable
+/// clone. See <see cref="VoterMachine"/> for why no acknowledged transaction is lost.</summary>
 internal sealed class MariadbAgent(IClusterFacts facts, TimeProvider time, Action<string> log)
     : DatabaseAgent<MariadbSettings, MariadbInstance>(facts, time, log, MariadbSettings.Metadata.Agent.Type)
 {
-    /// <summary>What the rest of the program knows of it.</summary>
+    /// <summary>Registers this agent with the daemon.</summary>
     public static readonly BuiltInAgent Registration = new()
     {
         Metadata = MariadbSettings.Metadata,

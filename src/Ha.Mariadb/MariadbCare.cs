@@ -4,17 +4,18 @@ using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 
-/// <summary>Looks after a primary: who counts as a voter, copies for those who need one, and what a person should
-/// know.</summary>
+/// <summary>The periodic work on a primary: maintains the set of replicas that may acknowledge commits (the voters),
+/// serves data copies, and produces warnings for the administrator.</summary>
 internal sealed class MariadbCare(MariadbScene scene)
 {
-    // Clients come back in this time after a promotion: all else waits.
+    // Background work pauses for this long after a promotion, so that reconnecting clients are served first.
     private static readonly TimeSpan s_clientsFirst = TimeSpan.FromMilliseconds(300);
 
-    // Voters stay for so long after a promotion: the old primary is often back in a moment.
+    // The set of synchronous replicas (voters) is left unchanged for this long after a promotion, because the old
+    // primary often returns quickly.
     private static readonly TimeSpan s_votersRest = TimeSpan.FromSeconds(1);
 
-    // A commit that has waited so long does not get its answer by itself.
+    // A commit that has waited this long for a semi-sync acknowledgment will not get one without a dummy write.
     private static readonly TimeSpan s_pushInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_pushTimeout = TimeSpan.FromSeconds(5);
 
@@ -26,7 +27,7 @@ internal sealed class MariadbCare(MariadbScene scene)
     private long _pushedAt;
     private Task _pushing = Task.CompletedTask;
 
-    /// <summary>The server was promoted now, or the program found it so.</summary>
+    /// <summary>Resets the state after the server was promoted, or after the daemon found it already running.</summary>
     public void Begin(bool isPromoted)
     {
         _silent.Clear();
@@ -34,11 +35,11 @@ internal sealed class MariadbCare(MariadbScene scene)
         (_promotedAt, _point) = (isPromoted ? scene.Time.GetTimestamp() : null, 0);
     }
 
-    /// <summary>It was promoted a moment ago, and its clients come back.</summary>
+    /// <summary>True shortly after a promotion, while clients are reconnecting.</summary>
     public bool IsLettingIn => IsWithin(s_clientsFirst);
 
-    /// <summary>One round.</summary>
-    /// <returns>What a person should know; empty for nothing.</returns>
+    /// <summary>Runs one reconcile pass on the primary.</summary>
+    /// <returns>Warnings for the administrator, or empty if there are none.</returns>
     public async Task<string> Step(MariadbLook look, CancellationToken cancel)
     {
         var facts = scene.Facts;
@@ -101,7 +102,8 @@ internal sealed class MariadbCare(MariadbScene scene)
         }
     }
 
-    // Where the log ends is asked for after it was known why: what anybody had before that is below it.
+    // Publishes a new sync point: a numbered binlog position that replicas report reaching. The position is read only
+    // after the need for the point arose, so it covers everything that any replica had received before then.
     private async Task<ulong?> Mark(SyncRecord record, long point, CancellationToken cancel)
     {
         if (await scene.Look(cancel).ConfigureAwait(false) is not { } now)
@@ -120,8 +122,9 @@ internal sealed class MariadbCare(MariadbScene scene)
         return now.Number;
     }
 
-    // Behind two groups of commits that wait, nothing gets into the log, and so no push helps. Once a voter has told
-    // through the cluster that it has the whole log, that word stands for its server's answer.
+    // When two commit groups are waiting for an acknowledgment, nothing more reaches the binlog, so a dummy write
+    // cannot help. Once a synchronous replica has reported through the cluster that it has the whole binlog, that
+    // report replaces the missing acknowledgment and the waiting commit is released.
     private async Task Unstick(VoterView view, CancellationToken cancel)
     {
         var voters = view.Others
@@ -146,8 +149,9 @@ internal sealed class MariadbCare(MariadbScene scene)
         }
     }
 
-    // A replica answers for what it receives, and with that for all before it, but never for what it had received
-    // before it began to answer. Where nobody else writes, that commit would wait for ever: so something is written.
+    // A replica acknowledges each transaction that it receives, which also covers all earlier ones, but it never
+    // acknowledges what it received before semi-sync was enabled. On an idle primary such a commit would wait forever,
+    // so a dummy write is issued to trigger an acknowledgment.
     private async Task Push(CancellationToken cancel)
     {
         if (!_pushing.IsCompleted || scene.Time.GetElapsedTime(_pushedAt) < s_pushInterval)
@@ -164,7 +168,7 @@ internal sealed class MariadbCare(MariadbScene scene)
         }
     }
 
-    // On a connection of its own: it waits as any other commit does.
+    // Uses a separate connection, because the dummy write blocks for an acknowledgment like any other commit.
     private async Task WriteNothing()
     {
         try
@@ -175,7 +179,7 @@ internal sealed class MariadbCare(MariadbScene scene)
         }
         catch (Exception e) when (MariadbScene.IsExpected(e))
         {
-            // The next one may have more luck.
+            // A later reconcile pass retries the write.
         }
     }
 
@@ -188,7 +192,7 @@ internal sealed class MariadbCare(MariadbScene scene)
             .ToList();
         long NumberOf(WalPosition? point) => point is { } one && one.Timeline == era ? (long)one.Lsn : 0;
 
-        // A program that was begun anew goes on where others have heard of points.
+        // After a daemon restart, continue numbering from the highest sync point that the replicas have reported.
         _point = Math.Max(_point, words.Select(one => NumberOf(one.Word?.Covered)).DefaultIfEmpty().Max());
         foreach (var (node, word) in words)
         {

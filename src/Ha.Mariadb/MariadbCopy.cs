@@ -8,14 +8,17 @@ using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 
-/// <summary>Fresh copies: one host asks for one and listens, the primary's agent connects to it and sends what
-/// mariadb-backup says. Who may talk is told through the cluster.</summary>
+/// <summary>Copies a MariaDB primary's data with mariadb-backup. The node that needs the copy requests it and listens
+/// on a port; the primary's agent connects and streams the backup. The two sides exchange certificate fingerprints
+/// through node attributes.</summary>
 internal sealed class MariadbCopy(MariadbScene scene) : IServerCopy
 {
-    /// <summary>Word of a node that wants a copy: its certificate's fingerprint.</summary>
+    /// <summary>The attribute with which a node requests a copy. Its value is the node's certificate
+    /// fingerprint.</summary>
     private const string Wanted = "copy-wanted";
 
-    /// <summary>Word of the primary: whom it gives one, its own fingerprint, or why it cannot.</summary>
+    /// <summary>The attribute with the primary's reply: the requester's fingerprint, followed by the primary's own
+    /// fingerprint or an error message.</summary>
     private const string Given = "copy-given";
 
     private const string Backup = "/usr/bin/mariadb-backup";
@@ -26,17 +29,18 @@ internal sealed class MariadbCopy(MariadbScene scene) : IServerCopy
     private static readonly TimeSpan s_lookInterval = TimeSpan.FromMilliseconds(200);
     private static readonly Dictionary<string, string> s_noEnvironment = new(StringComparer.Ordinal);
 
-    // What the copy says of the log, by its name before and after version 11.
+    // The file in which a backup records its binlog position. It was renamed in MariaDB 11.
     private static readonly string[] s_positionFiles = ["xtrabackup_binlog_info", "mariadb_backup_binlog_info"];
 
     private Task _giving = Task.CompletedTask;
     private string _answered = "";
 
-    /// <summary>What a copy needs of this host; empty for nothing.</summary>
+    /// <summary>Returns an error message if the backup tools are not installed on this host, otherwise empty.</summary>
     public static string Missing() => Array.Find([Backup, Unpack], path => !File.Exists(path)) is { } absent
         ? $"{absent} does not exist: install mariadb-backup" : "";
 
-    /// <summary>Gives a copy to a node that wants one, beside all else; one at a time.</summary>
+    /// <summary>Starts sending a copy in the background if a node has requested one. Only one copy runs at a
+    /// time.</summary>
     public async Task Give(CancellationToken cancel)
     {
         var cluster = scene.Facts.Cluster;
@@ -82,7 +86,7 @@ internal sealed class MariadbCopy(MariadbScene scene) : IServerCopy
         }
     }
 
-    /// <summary>What may go wrong with a copy.</summary>
+    /// <summary>True if the exception is an expected failure of a copy rather than a bug.</summary>
     public static bool IsExpected(Exception e) =>
         MariadbScene.IsExpected(e) || e is AuthenticationException or System.ComponentModel.Win32Exception;
 
@@ -135,7 +139,7 @@ internal sealed class MariadbCopy(MariadbScene scene) : IServerCopy
 
     private async Task<string> Prepare(string fresh, CancellationToken cancel)
     {
-        // A copy that was not prepared starts, too, and looks healthy.
+        // The prepare step must not be skipped: a server also starts on an unprepared backup, and appears healthy.
         var end = await scene.Account.Run(
             Backup, ["--prepare", $"--target-dir={fresh}"], s_noEnvironment, s_prepareTimeout, cancel).ConfigureAwait(false);
         return end.ExitCode == 0 ? "" : SafeText.Of(

@@ -1,15 +1,15 @@
 namespace Ha.Mariadb;
 
-/// <summary>Ends a server or its time as primary without a row that was written and never acknowledged becoming one
-/// that nobody else has: what waits for a replica is killed with the server.</summary>
+/// <summary>Demotes or stops a server without confirming commits that no replica has. If commits are still waiting for
+/// a replica, the server is killed, so that their clients never receive a success.</summary>
 internal sealed class MariadbDemotion(MariadbScene scene)
 {
     private static readonly TimeSpan s_tellTimeout = TimeSpan.FromSeconds(2);
 
-    // Commits that have a replica are through in milliseconds; others would wait for ever.
+    // Commits finish within milliseconds if a replica is connected. Without a replica they would wait forever.
     private static readonly TimeSpan s_waitTimeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>Tells the others that this is no primary any more.</summary>
+    /// <summary>Publishes that this node is no longer the primary, together with its new promotion score.</summary>
     public async Task TellNoPrimary(int? score)
     {
         using var patience = new CancellationTokenSource(s_tellTimeout, scene.Time);
@@ -20,13 +20,13 @@ internal sealed class MariadbDemotion(MariadbScene scene)
         }
         catch (OperationCanceledException)
         {
-            // Its time was over; what it was to tell is told again.
+            // Timed out. The attributes are published again later.
         }
     }
 
-    /// <summary>Makes a primary read-only, sends its clients away, and says where its log ends: whoever takes its place
-    /// has all of it then. One that cannot is killed.</summary>
-    /// <returns>False where its process cannot be ended.</returns>
+    /// <summary>Makes the primary read-only, disconnects its clients and publishes its final binlog position, so that
+    /// its successor can catch up fully. Kills the server if it cannot be made read-only.</summary>
+    /// <returns>False if the server process could not be killed.</returns>
     public async Task<bool> Demote(TimeSpan limit)
     {
         if (!await MakeReadOnly(limit).ConfigureAwait(false))
@@ -47,14 +47,14 @@ internal sealed class MariadbDemotion(MariadbScene scene)
         }
         catch (OperationCanceledException)
         {
-            // Whoever is promoted asks for it.
+            // Timed out. The promotion candidate will poll this node for its position instead.
         }
 
         return true;
     }
 
-    /// <summary>Ends the server.</summary>
-    /// <returns>False where its process cannot be ended.</returns>
+    /// <summary>Stops the server.</summary>
+    /// <returns>False if the server process could not be killed.</returns>
     public async Task<bool> Stop(TimeSpan limit)
     {
         if (!scene.Process.Find())
@@ -83,8 +83,9 @@ internal sealed class MariadbDemotion(MariadbScene scene)
             await scene.StopApplying(CancellationToken.None).ConfigureAwait(false);
         }
 
-        // A replica that did not answer may be busy with its recovery, which is not to be done twice; a primary may
-        // have commits that wait, and would end with them.
+        // An unresponsive replica may be in crash recovery, so it is shut down cleanly to avoid repeating the recovery.
+        // A primary is killed instead, because a clean shutdown would complete commits that are still waiting for a
+        // replica.
         var isClean = isAtRest || (look is null ? scene.Facts.Record?.Primary != scene.Facts.Cluster.Self
             : look is { IsReadOnly: true, IsWaiting: false });
         return await scene.End(isClean, limit / 2).ConfigureAwait(false);
@@ -105,10 +106,11 @@ internal sealed class MariadbDemotion(MariadbScene scene)
             return false;
         }
 
-        // They learn of it now, and not at their next write.
+        // Disconnect the clients so that they notice the demotion immediately rather than at their next write.
         await scene.SendClientsAway(CancellationToken.None).ConfigureAwait(false);
 
-        // MySQL takes a second for it while replicas are connected: that is left to the next round.
+        // MySQL takes a second to disable semi-sync while replicas are connected, so that is left to the next reconcile
+        // pass.
         return scene.Last is { Dialect.SealsAll: true }
             || (await scene.Do(sql => $"set global {sql.Waiting} = 0", CancellationToken.None).ConfigureAwait(false)).Length == 0;
     }

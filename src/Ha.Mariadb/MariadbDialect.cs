@@ -3,7 +3,7 @@ using static Ha.Mariadb.MariadbSession;
 
 namespace Ha.Mariadb;
 
-/// <summary>MariaDB, 10.5 and later.</summary>
+/// <summary>The SQL statements and server options for MariaDB 10.5 and later.</summary>
 internal sealed class MariadbDialect : ServerDialect
 {
     public override string Replica => "slave";
@@ -59,7 +59,8 @@ internal sealed class MariadbDialect : ServerDialect
         "--skip-slave-start=1", "--log-slave-updates=1", "--gtid-domain-id=0", "--gtid-strict-mode=1",
         $"--slave-parallel-threads={ThreadsOf(ValueOf(configured, "slave-parallel-threads"))}", "--slave-net-timeout=10",
         "--rpl-semi-sync-slave-kill-conn-timeout=1",
-        // A replica says itself when it may acknowledge, a primary when it begins to wait: for one copy, for ever.
+        // Semi-sync starts disabled: the agent enables it when a replica may acknowledge or a server is promoted. The
+        // primary then waits for one replica and never falls back to asynchronous replication.
         "--rpl-semi-sync-slave-enabled=0", "--rpl-semi-sync-master-enabled=0",
         "--rpl-semi-sync-master-timeout=4294967295", "--rpl-semi-sync-master-wait-no-slave=1",
         "--rpl-semi-sync-master-wait-point=AFTER_SYNC",

@@ -4,10 +4,10 @@ using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Mariadb;
 
-/// <summary>Settings of ha:mariadb that are allowed, and unsafe. Each is a warning that says why.</summary>
+/// <summary>Configuration checks for <c>ha:mariadb</c>. Warns about settings that are valid but unsafe.</summary>
 internal static class MariadbFileChecks
 {
-    /// <summary>Checks all its resources.</summary>
+    /// <summary>Checks every <c>ha:mariadb</c> resource in the configuration.</summary>
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
     {
         foreach (var primitive in DatabaseFileChecks.Of(configuration, MariadbSettings.Metadata.Agent))

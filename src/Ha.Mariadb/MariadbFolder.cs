@@ -5,10 +5,11 @@ using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 
-/// <summary>A server's data folder, as files: read and written with the rights of its account.</summary>
+/// <summary>The files in a MariaDB or MySQL data directory. They are read and written with the privileges of the
+/// server's account.</summary>
 internal sealed class MariadbFolder(MariadbSettings settings, ServerAccount account, string node)
 {
-    // InnoDB writes its log anew and never grows it, but the binary log does with each row.
+    // The InnoDB redo log is reused and does not grow, but the binlog needs more space for every row.
     private const long LeastFreeBytes = 64L << 20;
     private const long LongestLogBytes = 16L << 20;
     private const int LastLines = 200;
@@ -18,28 +19,30 @@ internal sealed class MariadbFolder(MariadbSettings settings, ServerAccount acco
     private const string Complete = "ha-complete";
     private const string Moving = "ha-moving";
 
-    // What a server makes for itself, and what file systems and packages keep there.
+    // Subdirectories that are not user databases: they are created by the server, the file system, the package or this
+    // agent.
     private static readonly string[] s_ownFolders =
         ["mysql", "performance_schema", "sys", "test", "lost+found", Fresh, Seed, Complete, Moving];
 
-    /// <summary>Where a copy is made, until it takes the data's place.</summary>
+    /// <summary>The subdirectory in which a copy is assembled before it replaces the data.</summary>
     public const string Fresh = "ha-new";
 
-    /// <summary>Has <see cref="ServerDialect.FirstStatements"/>.</summary>
+    /// <summary>The name of the init file that contains <see cref="ServerDialect.FirstStatements"/>.</summary>
     public const string FirstFile = "ha-first.sql";
 
     private (DataMark? Mark, bool IsRead) _mark;
     private GtidSet? _lineage;
 
-    /// <summary>Where the server has its own data that takes a copy: see <see cref="MysqlCopy"/>.</summary>
+    /// <summary>The data directory of the temporary server that receives a clone; see
+    /// <see cref="MysqlCopy"/>.</summary>
     public string SeedFolder => Of(Seed);
 
-    /// <summary>The lineage of the last primary that this data followed or was (<see cref="LineageChecks"/>); null for
-    /// none.</summary>
+    /// <summary>The lineage (see <see cref="LineageChecks"/>) of the primary that this data last replicated from, or
+    /// its own if it was the primary. Null if none is stored.</summary>
     public GtidSet? Lineage => _lineage ??= account.Files(
         () => File.Exists(Of(LineageFile)) ? GtidSet.Parse(File.ReadAllText(Of(LineageFile))) ?? GtidSet.Empty : null);
 
-    /// <summary>What is in it.</summary>
+    /// <summary>The kind of data that the directory contains.</summary>
     public DataKind Kind => account.Files(() =>
         !Directory.Exists(Of("mysql")) || Directory.Exists(Of(Complete)) || Directory.Exists(Of(Moving)) ? DataKind.None
         : Mark is not null ? DataKind.Marked
@@ -47,7 +50,7 @@ internal sealed class MariadbFolder(MariadbSettings settings, ServerAccount acco
             .Any(name => !s_ownFolders.Contains(name) && !name.StartsWith('#') && !name.StartsWith('.'))
             ? DataKind.Unmarked : DataKind.Fresh);
 
-    /// <summary>What the agent keeps beside the data; null for nothing.</summary>
+    /// <summary>The contents of the agent's marker file, or null if there is none.</summary>
     public DataMark? Mark
     {
         get
@@ -62,13 +65,13 @@ internal sealed class MariadbFolder(MariadbSettings settings, ServerAccount acco
         }
     }
 
-    /// <summary>Data that no cluster has marked has an identity, too, so that two databases are not taken for
-    /// one.</summary>
+    /// <summary>An identifier for data that has no marker file yet, so that two unrelated databases are not mistaken
+    /// for the same one.</summary>
     public ulong OwnIdentity
     {
         get
         {
-            // FNV-1a: a hash that is the same in each run.
+            // FNV-1a is used because, unlike string.GetHashCode, it gives the same result in every process.
             var made = account.Files(() => Directory.GetCreationTimeUtc(Of("mysql")).Ticks);
             var text = string.Create(CultureInfo.InvariantCulture, $"{node} {made}");
             return Encoding.UTF8.GetBytes(text).Aggregate(
@@ -76,7 +79,7 @@ internal sealed class MariadbFolder(MariadbSettings settings, ServerAccount acco
         }
     }
 
-    /// <summary>Keeps the mark, on the disk when this returns.</summary>
+    /// <summary>Writes the marker file and flushes it to disk.</summary>
     public void Write(DataMark mark)
     {
         if (Mark == mark)
@@ -88,7 +91,7 @@ internal sealed class MariadbFolder(MariadbSettings settings, ServerAccount acco
         _mark = (mark, true);
     }
 
-    /// <summary>Keeps the lineage, on the disk when this returns.</summary>
+    /// <summary>Writes the lineage file and flushes it to disk.</summary>
     public void Write(GtidSet lineage)
     {
         if (Lineage != lineage)
@@ -98,21 +101,22 @@ internal sealed class MariadbFolder(MariadbSettings settings, ServerAccount acco
         }
     }
 
-    /// <summary>Writes what the server does first: these statements, then those of its configuration's file.</summary>
+    /// <summary>Writes the server's init file: the given statements, followed by those of the <c>init-file</c> in the
+    /// server's configuration, if any.</summary>
     public void WriteFirst(string statements, string? configured) => account.Files(() =>
     {
         var text = statements + (configured is { Length: > 0 } ? File.ReadAllText(Of(configured)) : "");
 
-        // The disk may be full.
+        // Skip the write if the file is unchanged, so that the server can start even when the disk is full.
         if (!File.Exists(Of(FirstFile)) || File.ReadAllText(Of(FirstFile)) != text + "\n")
         {
             WriteTo(Of(FirstFile), text, UnixFileMode.UserRead | UnixFileMode.UserWrite);
         }
     });
 
-    /// <summary>Puts a copy in the place of the data. Whatever ends it in the middle, it can be done again: until it is
-    /// done the folder counts as empty, and the copy is whole.</summary>
-    /// <param name="mark">The copy's; null to go on with one that was complete before.</param>
+    /// <summary>Replaces the data with the finished copy. This can be repeated after an interruption: until it
+    /// completes, the directory counts as empty and the copy stays intact.</summary>
+    /// <param name="mark">The marker for the copy, or null to resume an interrupted replacement.</param>
     public bool PutInPlace(DataMark? mark)
     {
         (_mark, _lineage) = (default, null);
@@ -127,10 +131,11 @@ internal sealed class MariadbFolder(MariadbSettings settings, ServerAccount acco
         return true;
     }
 
-    /// <summary>A copy was complete before something came between: it need only take its place.</summary>
+    /// <summary>True if a complete copy exists whose installation was interrupted, so that only
+    /// <see cref="PutInPlace"/> remains to be done.</summary>
     public bool HasCopy => account.Files(() => Directory.Exists(Of(Complete)) || Directory.Exists(Of(Moving)));
 
-    /// <summary>Makes room for a copy.</summary>
+    /// <summary>Creates an empty staging directory for a copy and returns its path.</summary>
     public string BeginCopy() => account.Files(() =>
     {
         if (Directory.Exists(Of(Fresh)))
@@ -141,13 +146,13 @@ internal sealed class MariadbFolder(MariadbSettings settings, ServerAccount acco
         return Directory.CreateDirectory(Of(Fresh)).FullName;
     });
 
-    /// <summary>What a person must know of the disk; empty while there is room.</summary>
+    /// <summary>Returns a warning if the disk is nearly full, otherwise empty.</summary>
     public string Space() => DiskSpace.Warning(account, settings.Data, LeastFreeBytes);
 
-    /// <summary>Where the server writes, unless its configuration names a log.</summary>
+    /// <summary>The file that receives the server's output unless its configuration names an error log.</summary>
     public string StartLog => Of("ha-start.log");
 
-    /// <summary>Begins the log anew once it is long: nobody else would.</summary>
+    /// <summary>Rotates the start log when it is too large. No logrotate configuration covers this file.</summary>
     public void TurnLog() => account.Files(() =>
     {
         if (File.Exists(StartLog) && new FileInfo(StartLog).Length > LongestLogBytes)
@@ -156,7 +161,8 @@ internal sealed class MariadbFolder(MariadbSettings settings, ServerAccount acco
         }
     });
 
-    /// <summary>Why the server ended, as it said itself; where its log is, if it said nothing there.</summary>
+    /// <summary>Returns the errors that the server logged since its last start, or a pointer to its log if there are
+    /// none.</summary>
     public string LastWords()
     {
         try

@@ -4,19 +4,21 @@ using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 
-/// <summary>Brings a server to where it follows the primary, keeps it there, and says what it acknowledges.</summary>
+/// <summary>Makes the local server a replica of the current primary, keeps it replicating, and publishes whether it
+/// acknowledges commits.</summary>
 internal sealed class MariadbFollower(MariadbScene scene)
 {
     private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(5);
 
-    // How long an old primary leaves its place to a replica before it starts by itself.
+    // How long a former primary delays its restart, to give a replica time to be promoted instead.
     private static readonly TimeSpan s_heirPatience = TimeSpan.FromSeconds(5);
 
-    // A server that was begun is not in its data folder yet: on a busy host, for seconds.
+    // The server process is found by its working directory. On a busy host, a new process can take seconds to change
+    // into the data directory.
     private static readonly TimeSpan s_appearTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(5);
 
-    // What a replica does not do for so long it does not do by itself.
+    // A replication failure that lasts this long is not expected to clear by itself.
     private static readonly TimeSpan s_astrayAfter = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan s_applyTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_endTimeout = TimeSpan.FromSeconds(30);
@@ -34,18 +36,19 @@ internal sealed class MariadbFollower(MariadbScene scene)
     private WalPosition _covered;
     private WalPosition _wanted;
 
-    /// <summary>A fresh beginning.</summary>
+    /// <summary>Resets the join state, after a start or a demotion.</summary>
     public void Begin() => (_begunAt, _wellAt, _failedAt, _isAstray, _wasStarted, _followed) =
         (scene.Time.GetTimestamp(), scene.Time.GetTimestamp(), 0, false, false, "");
 
-    /// <summary>What stands in its way, or soon will, as a full disk; empty for nothing.</summary>
+    /// <summary>The reason why the server cannot replicate, or a warning such as a nearly full disk. Empty if there is
+    /// no problem.</summary>
     public string Trouble => _trouble.Length > 0 ? _trouble : scene.Folder.Space();
 
-    /// <summary>Another node was promoted, and the server does not follow it yet.</summary>
+    /// <summary>True if another node was promoted and the server does not replicate from it yet.</summary>
     public bool IsBehindTheTimes => scene.Facts.Record is { } record && record.Primary != scene.Facts.Cluster.Self
         && !scene.IsPromised && _followed.Length > 0 && _followed != NameOf(record);
 
-    /// <summary>What would be done now.</summary>
+    /// <summary>Returns the next step for joining the cluster, without performing it.</summary>
     public MariadbJoinStep Plan()
     {
         var (record, mark) = (scene.Facts.Record, scene.Folder.Mark);
@@ -55,8 +58,9 @@ internal sealed class MariadbFollower(MariadbScene scene)
             scene.Facts.HasHeirs && scene.Time.GetElapsedTime(_begunAt) < s_heirPatience));
     }
 
-    /// <summary>One round: starts a server that does not run, or has its data copied.</summary>
-    /// <returns>Empty, or why it could not be done.</returns>
+    /// <summary>Runs one reconcile pass for a server that is not running: starts it, or first copies the primary's
+    /// data.</summary>
+    /// <returns>An error message, or empty on success.</returns>
     public async Task<string> Step(CancellationToken cancel)
     {
         if (_failedAt != 0 && scene.Time.GetElapsedTime(_failedAt) < s_retryInterval)
@@ -78,8 +82,8 @@ internal sealed class MariadbFollower(MariadbScene scene)
         return _trouble;
     }
 
-    /// <summary>One round of a server that runs and is no primary.</summary>
-    /// <returns>True when it cannot follow with its data, and was ended.</returns>
+    /// <summary>Runs one reconcile pass for a running replica.</summary>
+    /// <returns>True if the server was stopped because it cannot replicate with its current data.</returns>
     public async Task<bool> Follow(MariadbLook look, CancellationToken cancel)
     {
         var (record, mark) = (scene.Facts.Record, scene.Folder.Mark);
@@ -111,7 +115,7 @@ internal sealed class MariadbFollower(MariadbScene scene)
                 return await Turn(record, mark!, look, cancel).ConfigureAwait(false);
             }
 
-            // This program was begun anew, and its server has followed all the while.
+            // The daemon was restarted, and the server kept replicating from the right primary meanwhile.
             _followed = NameOf(record);
             _silentUnder = look.MayAcknowledge ? null : record.Serial;
         }
@@ -119,9 +123,10 @@ internal sealed class MariadbFollower(MariadbScene scene)
         return await Keep(record, mark!, look, cancel).ConfigureAwait(false);
     }
 
-    /// <summary>The server ended as it started. MariaDB does where it cannot take out what it never acknowledged, since
-    /// a statement that is no transaction stands behind that in its log.</summary>
-    /// <returns>True where that is why: it is copied anew.</returns>
+    /// <summary>Checks whether the server exited at startup because it could not truncate its binlog. MariaDB fails
+    /// this way when a non-transactional statement follows the unacknowledged transactions that it must
+    /// remove.</summary>
+    /// <returns>True if that is the cause, in which case the data is marked to be replaced by a fresh copy.</returns>
     public bool GivesUpItsLog()
     {
         if (Plan() != MariadbJoinStep.StartToFollow
@@ -136,7 +141,8 @@ internal sealed class MariadbFollower(MariadbScene scene)
         return true;
     }
 
-    /// <summary>Says what a server that does not run, or is to be ended, acknowledges: nothing.</summary>
+    /// <summary>Publishes that this node acknowledges no commits, because its server is not running or is about to be
+    /// stopped.</summary>
     public async Task SaySilent(CancellationToken cancel)
     {
         if (scene.Facts.Record is { } record && record.Primary != scene.Facts.Cluster.Self)
@@ -201,7 +207,7 @@ internal sealed class MariadbFollower(MariadbScene scene)
         return await Start(isWhole: false, cancel).ConfigureAwait(false);
     }
 
-    // Takes a fresh copy of the primary and lets it take the place of the data.
+    // Takes a fresh copy of the primary and replaces the local data with it.
     private async Task<string> TakeCopy(SyncRecord record, CancellationToken cancel)
     {
         var programs = scene.Programs;
@@ -226,7 +232,8 @@ internal sealed class MariadbFollower(MariadbScene scene)
                     return error;
                 }
 
-                // While the same node is primary under the same promotion, what it had is part of that history.
+                // The copy belongs to this era (promotion number) only if no other promotion happened while it was
+                // being taken.
                 var era = scene.Facts.Record is { } now && NameOf(now) == NameOf(record) ? record.Reached.Timeline : 0;
                 mark = new DataMark(record.SystemId, era, DataMark.Copy, position);
             }
@@ -240,7 +247,7 @@ internal sealed class MariadbFollower(MariadbScene scene)
         }
     }
 
-    // Its log begins where the primary's was when it was copied.
+    // Starts the binlog of a fresh copy at the position that the primary had when it was copied.
     private async Task BeginCopy(DataMark mark, CancellationToken cancel)
     {
         _trouble = await scene.Do(sql => sql.BeginCopy(mark.Gtid), cancel).ConfigureAwait(false);
@@ -250,7 +257,7 @@ internal sealed class MariadbFollower(MariadbScene scene)
         }
     }
 
-    // Lets the server follow a new primary, once it has applied all that it has of the one before.
+    // Points the server at a new primary, after it has applied everything that it received from the previous one.
     private async Task<bool> Turn(SyncRecord record, DataMark mark, MariadbLook look, CancellationToken cancel)
     {
         var (era, self) = (record.Reached.Timeline, scene.Facts.Cluster.Self);
@@ -289,7 +296,7 @@ internal sealed class MariadbFollower(MariadbScene scene)
             return false;
         }
 
-        // What was received and cannot be applied is lost now; the primary has it.
+        // Repointing discards transactions that were received but cannot be applied. The primary still has them.
         var isComplete = scene.IsComplete && (mark.Run == DataMark.Rest || look.Source is { Applying: "Yes" });
         var mayAcknowledge = isBeginning && VoterMachine.MayAcknowledge(record, self, isComplete, _silentUnder);
         _silentUnder = mayAcknowledge ? null : record.Serial;
@@ -315,7 +322,8 @@ internal sealed class MariadbFollower(MariadbScene scene)
         return false;
     }
 
-    // MySQL would go on to follow and to acknowledge, with data that nobody may be promoted by.
+    // Stops replication explicitly. MySQL would otherwise keep replicating and acknowledging commits, although its
+    // diverged data makes it ineligible for promotion.
     private async Task<bool> Leave(string why, CancellationToken cancel)
     {
         _trouble = await scene.StopReceiving(cancel).ConfigureAwait(false);
@@ -358,7 +366,8 @@ internal sealed class MariadbFollower(MariadbScene scene)
 
         if (_covered >= _wanted && (mark.Run != scene.Run || mark.Era != record.Reached.Timeline))
         {
-            // It has all that there was when it asked: also each row that it acknowledged before its server ended.
+            // The replica has reached the sync point that it requested, so it again has every row that it acknowledged
+            // before its server exited.
             scene.Folder.Write(mark with { Run = scene.Run, Era = record.Reached.Timeline });
         }
 
@@ -366,8 +375,8 @@ internal sealed class MariadbFollower(MariadbScene scene)
         if (!look.MayAcknowledge && _silentUnder is not null
             && VoterMachine.MayAcknowledge(record, scene.Facts.Cluster.Self, scene.IsComplete, _silentUnder))
         {
-            // Said before it is so. The other thread must run: without it the server would throw away what it has
-            // received.
+            // Publish the change before enabling acknowledgments. The SQL thread must keep running while the I/O thread
+            // restarts, or the server would discard its relay log.
             _silentUnder = null;
             await Speak(cancel).ConfigureAwait(false);
             _trouble = await Acknowledge(isOn: true, cancel).ConfigureAwait(false);
@@ -387,7 +396,8 @@ internal sealed class MariadbFollower(MariadbScene scene)
         return false;
     }
 
-    // It does not follow: for a moment, since somebody must do something, or since its data cannot.
+    // Handles a replica that is not replicating. The cause may be transient, may need an administrator, or may be data
+    // that has diverged from the primary.
     private async Task<bool> Judge(
         SyncRecord record, DataMark mark, MariadbLook look, CancellationToken cancel)
     {
@@ -396,7 +406,7 @@ internal sealed class MariadbFollower(MariadbScene scene)
             && scene.Facts.Cluster.Members.Contains(record.Primary);
         if (!isUp || scene.Folder.Space().Length > 0)
         {
-            // Of a primary that is lost this data may be all there is left.
+            // Do not discard the data: if the primary is lost, it may be the only remaining copy.
             _wellAt = scene.Time.GetTimestamp();
             return false;
         }
@@ -416,7 +426,8 @@ internal sealed class MariadbFollower(MariadbScene scene)
 
         if (!cannotReceive && !cannotApply)
         {
-            // Somebody stopped it by hand, or it gave up.
+            // There is no fatal error, so replication was stopped manually or ran out of connection retries. Restart
+            // it.
             _wellAt = scene.Time.GetTimestamp();
             return (source.Receiving == "No" || source.Applying == "No")
                 && await Turn(record, mark, look, cancel).ConfigureAwait(false);
@@ -453,7 +464,8 @@ internal sealed class MariadbFollower(MariadbScene scene)
     private Task<string> Speak(CancellationToken cancel) =>
         scene.Facts.Say(ReplicaWord.Name, new ReplicaWord(_silentUnder, _isFollowing, _covered, _wanted).Text, cancel);
 
-    // One that the primary takes after it was asked for: it may be taking the next one now.
+    // Returns a sync point that the primary will create only after this request. The next number is skipped because the
+    // primary may be creating that point already.
     private WalPosition NextPoint(SyncRecord record) =>
         new(record.Reached.Timeline, (PointOf(scene.Facts, record)?.Name.Lsn ?? 0) + 2);
 

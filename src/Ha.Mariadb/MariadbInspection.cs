@@ -6,29 +6,30 @@ using MySqlConnector;
 
 namespace Ha.Mariadb;
 
-/// <summary>Looks at a host before its server is started: programs, what else may start it, whether others reach it,
-/// and whether other servers let it in as a replica. Changes nothing.</summary>
+/// <summary>Read-only checks of a host before its MariaDB or MySQL server is started: the installed programs, systemd
+/// units that would also start the server, network reachability, and whether the other nodes' servers accept the
+/// replication user.</summary>
 public static class MariadbInspection
 {
-    /// <summary>There is no server that can be used.</summary>
+    /// <summary>Diagnostic code: no usable server binary is installed.</summary>
     public const string NoServer = "HA2140";
 
-    /// <summary>A server lets no replica in.</summary>
+    /// <summary>Diagnostic code: a server rejects the replication user.</summary>
     public const string NoReplica = "HA2141";
 
-    /// <summary>The data folder cannot be used.</summary>
+    /// <summary>Diagnostic code: the data directory or its owning account cannot be used.</summary>
     public const string WrongFolder = "HA2144";
 
-    /// <summary>Systemd starts a server, too.</summary>
+    /// <summary>Diagnostic code: an enabled systemd unit would also start the server.</summary>
     public const string OtherStarter = "HA2160";
 
-    /// <summary>Others do not reach the server.</summary>
+    /// <summary>Diagnostic code: other hosts cannot connect to the server.</summary>
     public const string Unreachable = "HA2161";
 
-    /// <summary>Tables of which rows are lost in a crash.</summary>
+    /// <summary>Diagnostic code: there are non-InnoDB tables, which can lose rows in a crash.</summary>
     public const string UnsafeTables = "HA2162";
 
-    /// <summary>Nothing is there that could copy data.</summary>
+    /// <summary>Diagnostic code: data cannot be copied to or from this host.</summary>
     public const string NoCopy = "HA2164";
 
     private const string UnitFolder = "/etc/systemd/system";
@@ -76,7 +77,8 @@ public static class MariadbInspection
         return findings.Concat(refusals.OfType<HostFinding>()).ToValueList();
     }
 
-    /// <summary>What follows from where a server listens: pure.</summary>
+    /// <summary>Returns findings for server options that prevent remote connections (<c>skip-networking</c>, or a
+    /// loopback <c>bind-address</c>).</summary>
     internal static IEnumerable<HostFinding> Address(IReadOnlyList<string> configured)
     {
         var address = MariadbPrograms.ValueOf(configured, "bind-address") ?? "*";
@@ -159,7 +161,7 @@ public static class MariadbInspection
         }
         catch (Exception e) when (MariadbScene.IsExpected(e))
         {
-            // It does not run, or starts only now.
+            // The server on that node is not running or is still starting, which is not a finding.
             return null;
         }
     }

@@ -4,11 +4,13 @@ using static Ha.Resources.Agents.OcfExit;
 
 namespace Ha.Mariadb;
 
-/// <summary>One resource on this host: does what the policy engine wants, and between its orders keeps the server in
-/// that state, answers other nodes, and watches the process and an open connection.</summary>
+/// <summary>One <c>ha:mariadb</c> resource on this host. Executes the scheduler's actions and, between them, keeps the
+/// server in the requested role, answers other nodes' promotion polls, and monitors the server's process and
+/// connection.</summary>
 internal sealed class MariadbInstance : IDatabaseInstance
 {
-    // Of the score that a server has before the first promotion: less than this, and more than there are nodes.
+    // Subtracted from the promotion score of a freshly installed server before the first promotion. It must be below
+    // the base score and above the number of nodes.
     private const int FreshHandicap = 50;
 
     private const string Stranger =
@@ -31,8 +33,8 @@ internal sealed class MariadbInstance : IDatabaseInstance
     private long _lookedAt;
     private int _watched;
 
-    /// <param name="scene">The server and what belongs to it.</param>
-    /// <param name="ended">Told when the server's process ended, so that its state is asked for at once.</param>
+    /// <summary>Creates the instance and starts its reconcile loop.</summary>
+    /// <param name="ended">Called when the server process exits, so that a monitor runs immediately.</param>
     public MariadbInstance(MariadbScene scene, Action ended)
     {
         (_scene, _ended, _follower, _care) = (scene, ended, new MariadbFollower(scene), new MariadbCare(scene));
@@ -48,8 +50,8 @@ internal sealed class MariadbInstance : IDatabaseInstance
     /// <inheritdoc/>
     public Task<string> Missing(CancellationToken cancel) => _scene.Programs.Missing(cancel);
 
-    /// <summary>Starts the server as a replica, or begins to make it one: an old primary may have to wait for the new
-    /// one, and the new one must not wait for it.</summary>
+    /// <summary>Starts the server as a replica. May return before the server is running, because a former primary may
+    /// have to wait for the new primary, whose promotion must not be blocked by this action.</summary>
     public async Task<(int Code, string Reason)> Start(TimeSpan limit, CancellationToken cancel)
     {
         if (await _scene.Programs.Missing(cancel).ConfigureAwait(false) is { Length: > 0 } missing)
@@ -79,7 +81,8 @@ internal sealed class MariadbInstance : IDatabaseInstance
             return (isStarting ? Failed : NotInstalled, error);
         }
 
-        // What is copied or waits goes on beside us; a server that starts is waited for, a long recovery is not.
+        // Wait for a normal startup only. Copying data, waiting for a primary and a long crash recovery continue in the
+        // background.
         var began = _scene.Time.GetTimestamp();
         while (isStarting && _scene.Time.GetElapsedTime(began) < limit / 2
             && await _scene.Look(cancel).ConfigureAwait(false) is null)
@@ -97,7 +100,7 @@ internal sealed class MariadbInstance : IDatabaseInstance
         return (Ok, "");
     }
 
-    /// <summary>Ends it.</summary>
+    /// <summary>Stops the server.</summary>
     public async Task<(int Code, string Reason)> Stop(TimeSpan limit)
     {
         using var turn = await _turns.Interrupt().ConfigureAwait(false);
@@ -109,7 +112,8 @@ internal sealed class MariadbInstance : IDatabaseInstance
         return isGone ? (Ok, "") : (Failed, "the server's process cannot be ended");
     }
 
-    /// <summary>Makes a replica of a primary: in place where it can, since nothing of its own waits then.</summary>
+    /// <summary>Demotes the primary to a replica. The server keeps running unless it has commits that are still waiting
+    /// for a replica.</summary>
     public async Task<(int Code, string Reason)> Demote(TimeSpan limit)
     {
         if (_wanted != ServerRole.Primary && _scene.Last is not { IsReadOnly: false } && _scene.Process.Find())
@@ -120,7 +124,8 @@ internal sealed class MariadbInstance : IDatabaseInstance
         using var turn = await _turns.Interrupt().ConfigureAwait(false);
         _wanted = ServerRole.Standby;
 
-        // That its server ended was told already, and stays true until it follows: clients wait for no second telling.
+        // If the server's exit was already published as the Unfit score, keep that score until the server replicates
+        // again. Changing it would cost another cluster commit while clients wait for the failover.
         var score = _scene.Facts.ScoreOf(_scene.Facts.Cluster.Self) == PromotionScoreMachine.Unfit
             ? PromotionScoreMachine.Unfit : (int?)null;
         var telling = _demotion.TellNoPrimary(score);
@@ -130,7 +135,7 @@ internal sealed class MariadbInstance : IDatabaseInstance
         return isDone ? (Ok, "") : (Failed, "the server's process cannot be ended");
     }
 
-    /// <summary>Makes it primary.</summary>
+    /// <summary>Promotes the server to primary.</summary>
     public async Task<(int Code, string Reason)> Promote(TimeSpan limit, CancellationToken cancel)
     {
         using var turn = await _turns.Take(cancel).ConfigureAwait(false);
@@ -156,7 +161,8 @@ internal sealed class MariadbInstance : IDatabaseInstance
         return (Ok, "");
     }
 
-    /// <summary>How it is: what the watch knows, and whether the process is there.</summary>
+    /// <summary>Returns the OCF status, based on whether the process exists and on the latest result of the reconcile
+    /// loop.</summary>
     public async Task<(int Code, string Reason)> Monitor(CancellationToken cancel)
     {
         if (_scene.Process.IsAlive() || _scene.Process.Find())
@@ -169,7 +175,7 @@ internal sealed class MariadbInstance : IDatabaseInstance
             var failed = _wanted == ServerRole.Primary ? FailedPromoted : Failed;
             var isSilent = _scene.Last is not null && _scene.Silence > _scene.Settings.SilenceTimeout;
             return _failure.Length > 0 ? (failed, _failure)
-                // With a full disk a server answers little, and goes on once there is room.
+                // Do not fail a server whose disk is full: it is mostly unresponsive, but recovers once space is freed.
                 : isSilent && _scene.Folder.Space().Length == 0
                     ? (failed, $"the server has not answered for {_scene.Silence.TotalSeconds:0.0} s")
                 : _wanted == ServerRole.Primary ? (RunningPromoted, "")
@@ -185,7 +191,8 @@ internal sealed class MariadbInstance : IDatabaseInstance
 
         if (_wanted == ServerRole.Primary)
         {
-            // Others shall be preferred before the cluster plans; where there are none, it is the one to come back.
+            // Lower the promotion score before the scheduler runs, so that a replica is promoted. If no replica can be,
+            // this node remains the one to restart as primary.
             _scene.Log("the server's process is gone");
             using var turn = await _turns.Interrupt().ConfigureAwait(false);
             await _demotion.TellNoPrimary(_scene.Facts.HasHeirs ? PromotionScoreMachine.Unfit : null).ConfigureAwait(
@@ -214,7 +221,8 @@ internal sealed class MariadbInstance : IDatabaseInstance
 
         if (await _scene.Look(cancel).ConfigureAwait(false) is not { } look)
         {
-            // A MySQL that somebody else started does not know the agent.
+            // A MySQL server that was started outside the cluster lacks the agent's database user, so it is identified
+            // by its command line.
             _failure = ServerProcess.TitleOf(_scene.Process.Id) is { Length: > 0 } title
                 && !title.Contains(MariadbPrograms.NumberFile, StringComparison.Ordinal) ? Stranger : _failure;
             return;
@@ -290,7 +298,7 @@ internal sealed class MariadbInstance : IDatabaseInstance
         {
             if (facts.Record is { } record && record.Primary != self)
             {
-                // Somebody else was promoted while we did not look: nothing more may be written here.
+                // Another node has been promoted in the meantime. Kill this server so that it accepts no more writes.
                 _scene.Log($"{record.Primary} was promoted meanwhile: this server is killed");
                 await _scene.End(isClean: false, s_lowerTimeout).ConfigureAwait(false);
                 return;
@@ -343,7 +351,7 @@ internal sealed class MariadbInstance : IDatabaseInstance
         var state = _wanted == ServerRole.Primary ? ServerState.Primary : ServerState.Standby;
         var own = new WalPosition(_scene.Folder.Mark?.Era ?? 0, look.Number);
         return PromotionScoreMachine.Of(new ScoreView(facts.Cluster.Self, state, facts.Record, own, known))
-            // Data that somebody has filled comes before data that a package made.
+            // Prefer a node with user databases over a node with only a fresh package installation.
             - (facts.Record is null && kind == DataKind.Fresh ? FreshHandicap : 0);
     }
 

@@ -2,58 +2,61 @@ using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 
-/// <summary>What is in a data folder.</summary>
+/// <summary>The kind of data in a MariaDB or MySQL data directory.</summary>
 public enum DataKind
 {
-    /// <summary>Nothing that a server could start with.</summary>
+    /// <summary>No data that a server could start with.</summary>
     None,
 
-    /// <summary>What a package's installation makes: no database of a user's.</summary>
+    /// <summary>A fresh package installation without user databases.</summary>
     Fresh,
 
-    /// <summary>Databases that no cluster has seen yet.</summary>
+    /// <summary>User databases that no cluster has managed yet.</summary>
     Unmarked,
 
-    /// <summary>Data of a cluster: see <see cref="DataMark"/>.</summary>
+    /// <summary>Data that a cluster has managed, which has a <see cref="DataMark"/> file.</summary>
     Marked,
 }
 
-/// <summary>What a node knows before it starts its server, or lets it follow.</summary>
-/// <param name="Self">It.</param>
-/// <param name="Record">What is committed; null before the first promotion.</param>
-/// <param name="Data">What its data is.</param>
-/// <param name="Identity">Which database that is; 0 where it is not marked.</param>
-/// <param name="IsPrimaryUp">A primary accepts connections.</param>
-/// <param name="IsAstray">The data has rows that the primary never had, or the primary's log does not reach back to where
-/// it ends.</param>
-/// <param name="HasHeirs">Replicas are there that can be promoted, and have not had the time for it yet.</param>
+/// <summary>The input of <see cref="MariadbJoinMachine"/>: a node's state before it starts its server or begins to
+/// replicate.</summary>
+/// <param name="Self">This node's name.</param>
+/// <param name="Record">The committed sync record; null before the first promotion.</param>
+/// <param name="Data">The kind of data in the data directory.</param>
+/// <param name="Identity">The database identifier from the marker file; 0 if there is no marker.</param>
+/// <param name="IsPrimaryUp">True if a primary accepts connections.</param>
+/// <param name="IsAstray">True if the data has rows that the primary never had, or the primary has purged the binlog
+/// that this node needs.</param>
+/// <param name="HasHeirs">True if promotable replicas exist and have not yet had time to be promoted.</param>
 public sealed record MariadbJoinView(
     string Self, SyncRecord? Record, DataKind Data, ulong Identity, bool IsPrimaryUp, bool IsAstray, bool HasHeirs);
 
-/// <summary>How a node joins.</summary>
+/// <summary>The next step that a node takes to join MariaDB replication.</summary>
 public enum MariadbJoinStep
 {
-    /// <summary>Start the server so that a crash loses nothing of what it acknowledged: it was the last primary, or
-    /// nobody was.</summary>
+    /// <summary>Start the server with a crash recovery that keeps the whole binlog, because this node was the last
+    /// primary or there has been no primary yet.</summary>
     StartWhole,
 
-    /// <summary>Start the server so that a crash takes out what it never acknowledged: it will follow.</summary>
+    /// <summary>Start the server with a crash recovery that removes unacknowledged transactions, because it will be a
+    /// replica.</summary>
     StartToFollow,
 
-    /// <summary>Wait: for a primary, or until a replica had the time to take over.</summary>
+    /// <summary>Wait for a primary, or until a replica has had time to be promoted.</summary>
     Wait,
 
     /// <summary>Take a fresh copy of the primary.</summary>
     Clone,
 
-    /// <summary>The data is another database's: a person must look.</summary>
+    /// <summary>The data belongs to a different database, and an administrator must intervene.</summary>
     Refuse,
 }
 
-/// <summary>Decides how a node joins: pure.</summary>
+/// <summary>Pure logic that decides how a node joins MariaDB replication: start, wait, take a fresh copy, or
+/// refuse.</summary>
 public static class MariadbJoinMachine
 {
-    /// <summary>The step.</summary>
+    /// <summary>Returns the next step for the node.</summary>
     public static MariadbJoinStep Next(MariadbJoinView view) => view switch
     {
         { Data: DataKind.None } => Fetched(view),
@@ -61,7 +64,8 @@ public static class MariadbJoinMachine
         { Data: DataKind.Fresh } => Fetched(view),
         { Record: { } record } when view.Data != DataKind.Marked || view.Identity != record.SystemId =>
             MariadbJoinStep.Refuse,
-        // Recovery takes as long as the log is, and a replica is there at once.
+        // Let a replica take over: it can be promoted immediately, whereas crash recovery takes time proportional to
+        // the log size.
         { HasHeirs: true } when view.Record.Primary == view.Self => MariadbJoinStep.Wait,
         _ when view.Record.Primary == view.Self => MariadbJoinStep.StartWhole,
         { IsAstray: true } => Fetched(view),

@@ -1,42 +1,44 @@
 namespace Ha.Mariadb;
 
-/// <summary>What a server says of itself.</summary>
-/// <param name="Dialect">Which kind of server it is.</param>
-/// <param name="IsReadOnly">It takes no writes of ordinary users.</param>
-/// <param name="IsSealed">See <see cref="ServerDialect.Seal"/>.</param>
-/// <param name="Logged">Where its own log ends.</param>
-/// <param name="Applied">The last transaction that it applied of another server's.</param>
-/// <param name="MayAcknowledge">It tells its primary what it has received.</param>
-/// <param name="IsWaiting">Its commits wait for a replica.</param>
-/// <param name="Source">Whom it follows; null for nobody.</param>
-/// <param name="IsOurs">The agent started it, with all that its promise rests on.</param>
-/// <param name="Sets">Its transactions one by one; null for MariaDB, which does not say that.</param>
+/// <summary>A snapshot of a MariaDB or MySQL server's replication state.</summary>
+/// <param name="Dialect">Whether the server is MariaDB or MySQL.</param>
+/// <param name="IsReadOnly">True if <c>read_only</c> is set.</param>
+/// <param name="IsSealed">True if the strictest read-only mode is set; see <see cref="ServerDialect.Seal"/>.</param>
+/// <param name="Logged">The GTID position at the end of the server's own binlog.</param>
+/// <param name="Applied">The GTID position up to which it has applied replicated transactions.</param>
+/// <param name="MayAcknowledge">True if semi-sync is enabled for the replica role, so that it acknowledges received
+/// transactions.</param>
+/// <param name="IsWaiting">True if semi-sync is enabled for the primary role, so that commits wait for a
+/// replica.</param>
+/// <param name="Source">The replica status; null if no replication source is configured.</param>
+/// <param name="IsOurs">True if the agent started the server, and so with the options that prevent data loss.</param>
+/// <param name="Sets">The server's GTID sets; null for MariaDB, which has none.</param>
 internal sealed record MariadbLook(
     ServerDialect Dialect, bool IsReadOnly, bool IsSealed, string Logged, string Applied, bool MayAcknowledge,
     bool IsWaiting, SourceLook? Source, bool IsOurs, GtidLook? Sets)
 {
-    /// <summary>Nobody at all can write, and no commit is under way.</summary>
+    /// <summary>True if no account can write, not even a privileged one, and no commit is in progress.</summary>
     public bool IsStill => IsSealed && Dialect.SealsAll;
 
-    /// <summary>Number of the last transaction that it has, applied or not.</summary>
+    /// <summary>The number of the server's latest transaction, whether applied or only received.</summary>
     public ulong Number => GtidText.NumberOf(GtidText.Both(GtidText.Both(Logged, Applied), Source?.Received ?? ""));
 }
 
-/// <summary>What a replica says of the server that it follows.</summary>
-/// <param name="Host">Its address.</param>
-/// <param name="Receiving">Yes, No, Connecting, ...</param>
-/// <param name="Applying">Yes or No.</param>
-/// <param name="Received">The last transaction that it has from there.</param>
-/// <param name="ReceiveError">Why it does not receive: number and text; 0 for nothing.</param>
-/// <param name="ApplyError">Why it does not apply.</param>
+/// <summary>The relevant columns of <c>SHOW REPLICA STATUS</c>.</summary>
+/// <param name="Host">The address of the replication source.</param>
+/// <param name="Receiving">The state of the I/O thread: Yes, No, Connecting and so on.</param>
+/// <param name="Applying">The state of the SQL thread: Yes or No.</param>
+/// <param name="Received">The GTID position received from the source.</param>
+/// <param name="ReceiveError">The I/O thread's last error; the number is 0 if there is none.</param>
+/// <param name="ApplyError">The SQL thread's last error.</param>
 internal sealed record SourceLook(
     string Host, string Receiving, string Applying, string Received, (int Number, string Text) ReceiveError,
     (int Number, string Text) ApplyError)
 {
-    /// <summary>It receives and applies.</summary>
+    /// <summary>True if both the I/O thread and the SQL thread are running.</summary>
     public bool IsWell => Receiving == "Yes" && Applying == "Yes";
 
-    /// <summary>The primary's log does not reach back to where this one ends, or ends elsewhere: by MariaDB's number
-    /// for that, or MySQL's.</summary>
+    /// <summary>True if the primary cannot serve this replica's position, because its binlog was purged or has diverged
+    /// (MariaDB error 1236, MySQL error 13114).</summary>
     public bool HasNoPosition => ReceiveError.Number is 1236 or 13114;
 }

@@ -5,19 +5,20 @@ using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 
-/// <summary>The server's own programs, run as its account.</summary>
+/// <summary>Runs the MariaDB or MySQL server binary under the server's account, and builds its command line.</summary>
 internal sealed class MariadbPrograms(
     MariadbSettings settings, ServerAccount account, MariadbFolder folder, string node)
 {
-    /// <summary>Names that a server's process may have.</summary>
+    /// <summary>The possible process names of a server.</summary>
     public static readonly string[] ProcessNames = ["mariadbd", "mysqld"];
 
-    /// <summary>Where a server keeps its number that the agent started, in its data folder.</summary>
+    /// <summary>The PID file, relative to the data directory. Its name identifies a server that the agent
+    /// started.</summary>
     public const string NumberFile = "/ha.pid";
 
     private const UnixFileMode ForAll = (UnixFileMode)0b111_101_101;
 
-    // As the package's unit has it.
+    // The same open-file limit as in the package's systemd unit.
     private const int OpenFiles = 32768;
 
     private static readonly string[] s_places =
@@ -28,14 +29,16 @@ internal sealed class MariadbPrograms(
 
     private string? _refusal;
 
-    /// <summary>Which kind the server's program is, once <see cref="Missing"/> has asked it.</summary>
+    /// <summary>Whether the server binary is MariaDB or MySQL. Valid only after <see cref="Missing"/> has
+    /// run.</summary>
     public ServerDialect Dialect { get; private set; } = ServerDialect.Mariadb;
 
-    /// <summary>The server's program; null where there is none.</summary>
+    /// <summary>The path of the server binary, or null if it does not exist.</summary>
     public string? Server => settings.Binary is { } named ? (File.Exists(named) ? named : null)
         : Array.Find(s_places, File.Exists);
 
-    /// <summary>Why the server's program cannot be used; empty where it can.</summary>
+    /// <summary>Checks that the server binary exists and has a supported version. Returns an error message, or empty if
+    /// it is usable.</summary>
     public async Task<string> Missing(CancellationToken cancel)
     {
         if (Server is not { } server)
@@ -59,13 +62,13 @@ internal sealed class MariadbPrograms(
         return _refusal;
     }
 
-    /// <summary>Starts the server: read-only, following nobody, and as nobody's child, so that it outlives
-    /// us.</summary>
-    /// <param name="isWhole">What a crash left in its log without having been acknowledged stays: right for one that may
-    /// go on as primary, and wrong for one that will follow another.</param>
-    /// <param name="era">The promotion that it will follow.</param>
-    /// <param name="cancel">Ends it before the server is begun.</param>
-    /// <returns>Empty, or why it could not be started.</returns>
+    /// <summary>Starts the server read-only, with replication stopped, and detached so that it survives a restart of
+    /// the daemon.</summary>
+    /// <param name="isWhole">True to keep unacknowledged transactions in the binlog during crash recovery. That is
+    /// right for a server that may continue as primary, and wrong for one that will be a replica.</param>
+    /// <param name="era">The number of the promotion whose primary the server will replicate from.</param>
+    /// <param name="cancel">Takes effect only before the server is launched.</param>
+    /// <returns>An error message, or empty on success.</returns>
     public async Task<string> Start(bool isWhole, int era, CancellationToken cancel)
     {
         account.MakeFolder(Path.GetDirectoryName(settings.Socket)!, ForAll);
@@ -77,7 +80,7 @@ internal sealed class MariadbPrograms(
             folder.WriteFirst(statements, ValueOf(configured, "init-file"));
         }
 
-        // From here on nobody ends it in the middle: its server would go on, and not be seen yet.
+        // The launch is not cancelable: the server would keep starting while the agent cannot yet find its process.
         var script = string.Create(
             CultureInfo.InvariantCulture,
             $"ulimit -n {OpenFiles} 2> /dev/null; exec /usr/bin/setsid -f \"$@\" >> \"$0\" 2>&1 < /dev/null");
@@ -87,7 +90,8 @@ internal sealed class MariadbPrograms(
         return end is { ExitCode: 0 } ? "" : SafeText.Of($"{Server} could not be started: {end.Errors.Trim()}");
     }
 
-    /// <summary>Options of a server's configuration files, as its program reads them.</summary>
+    /// <summary>Returns the options in the server's configuration files, as reported by
+    /// <c>--print-defaults</c>.</summary>
     public async Task<IReadOnlyList<string>> Configured(CancellationToken cancel)
     {
         var end = await account.Run(
@@ -97,21 +101,19 @@ internal sealed class MariadbPrograms(
             .Where(word => word.StartsWith("--", StringComparison.Ordinal)).ToList();
     }
 
-    /// <summary>Value of an option among others, of which the last one counts; null for none. Server options are
-    /// written with either line.</summary>
+    /// <summary>Returns the last value of the named option, or null if it is not set. Underscores and hyphens in option
+    /// names are equivalent.</summary>
     public static string? ValueOf(IReadOnlyList<string> options, string name) => options
         .Select(option => option[2..].Split('=', 2))
         .Where(pair => pair[0].Replace('_', '-') == name)
         .Select(pair => pair.Length > 1 ? pair[1] : "")
         .LastOrDefault();
 
-    /// <summary>The server's command line: what the promise to lose nothing rests on is said here, whatever its
-    /// configuration says. Pure.</summary>
-    /// <param name="dialect">Its kind.</param>
-    /// <param name="settings">Where the server is.</param>
-    /// <param name="id">Its number.</param>
+    /// <summary>Builds the server's command line. The options that prevent data loss are set here so that they override
+    /// the configuration files.</summary>
+    /// <param name="id">The <c>server_id</c>.</param>
     /// <param name="isWhole">See <see cref="Start"/>.</param>
-    /// <param name="configured">Options of its configuration.</param>
+    /// <param name="configured">The options in the server's configuration files.</param>
     public static IReadOnlyList<string> Arguments(
         ServerDialect dialect, MariadbSettings settings, uint id, bool isWhole, IReadOnlyList<string> configured) =>
     [
@@ -122,16 +124,19 @@ internal sealed class MariadbPrograms(
         .. dialect.Options(settings, isWhole, configured),
     ];
 
-    /// <summary>A primary's number, of which no two may be the same: from the name of its node.</summary>
+    /// <summary>Returns the <c>server_id</c> that a node uses as primary. It must be unique, and is a hash of the node
+    /// name.</summary>
     public static uint PrimaryIdOf(string node) =>
         Encoding.UTF8.GetBytes(node).Aggregate(2166136261, (hash, letter) => (hash ^ letter) * 16777619) | 1;
 
-    /// <summary>A replica's number. A server skips what was written under its own number; after a crash an old primary
-    /// must get back what it wrote itself. So it has another one whenever it follows.</summary>
+    /// <summary>Returns the <c>server_id</c> that a node uses as a replica. It differs from the node's ID as primary
+    /// because a replica skips events with its own ID, and a crashed former primary must be able to fetch its own
+    /// transactions back.</summary>
     public static uint ReplicaIdOf(string node, int era) =>
         PrimaryIdOf(string.Create(CultureInfo.InvariantCulture, $"{node} {era}"));
 
-    /// <summary>The option that names the configuration, if any: the server wants it first.</summary>
+    /// <summary>Returns the <c>--defaults-file</c> option if a configuration file is set. The server requires it to be
+    /// the first argument.</summary>
     public static string[] ConfigFile(MariadbSettings settings) =>
         settings.ConfigFile is { } file ? [$"--defaults-file={file}"] : [];
 }

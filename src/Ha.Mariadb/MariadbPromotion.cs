@@ -3,8 +3,8 @@ using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 
-/// <summary>Carries out a promotion: talks with everybody, gets and applies what it lacks, commits the record, and only
-/// then lets the server accept writes.</summary>
+/// <summary>Promotes a MariaDB or MySQL replica: polls the other nodes, fetches and applies missing transactions,
+/// commits the new sync record, and only then enables writes.</summary>
 internal sealed class MariadbPromotion : ICandidate
 {
     private static readonly TimeSpan s_fetchTimeout = TimeSpan.FromSeconds(10);
@@ -14,7 +14,6 @@ internal sealed class MariadbPromotion : ICandidate
     private readonly PromotionTalk _talk;
     private readonly TakeoverParts _parts;
 
-    /// <param name="scene">The server and what belongs to it.</param>
     public MariadbPromotion(MariadbScene scene)
     {
         _scene = scene;
@@ -44,7 +43,7 @@ internal sealed class MariadbPromotion : ICandidate
     PromotionAnswer ICandidate.May(PromotionView view) => _scene.Last?.Sets is { } sets
         ? LineageChecks.May(view, sets.All, _scene.Lineage.HeldBy) : PromotionChecks.May(view);
 
-    // Where nobody has a database yet, whoever is promoted begins one.
+    // If no node has a database yet, the promoted node's fresh installation becomes the cluster's database.
     async Task<DataReport?> ICandidate.Report(CancellationToken cancel) =>
         await _scene.Report(cancel).ConfigureAwait(false) is { } own
             ? own.SystemId == 0 && _scene.Facts.Record is null && _scene.Folder.Kind == DataKind.Fresh
@@ -55,13 +54,12 @@ internal sealed class MariadbPromotion : ICandidate
     /// <inheritdoc cref="PromotionTalk.Prepare"/>
     public Task Prepare(CancellationToken cancel) => _talk.Prepare(cancel);
 
-    /// <summary>What can wait until clients are let in: takes the question back.</summary>
+    /// <summary>Withdraws this node's promotion poll. This is deferred until after the promotion so that it does not
+    /// delay clients.</summary>
     public Task<string> TakeBack(CancellationToken cancel) => _scene.Facts.Ask(null, cancel);
 
-    /// <summary>Promotes.</summary>
-    /// <param name="limit">How long it may take.</param>
-    /// <param name="cancel">Ends it.</param>
-    /// <returns>Empty, or why it was not promoted.</returns>
+    /// <summary>Promotes the server.</summary>
+    /// <returns>An error message, or empty on success.</returns>
     public async Task<string> Run(TimeSpan limit, CancellationToken cancel)
     {
         var facts = _scene.Facts;
@@ -74,7 +72,8 @@ internal sealed class MariadbPromotion : ICandidate
 
         var seen = facts.Record;
 
-        // To stop applying would throw away what was received and acknowledged.
+        // Stop only the I/O thread at first. Stopping the SQL thread too would discard transactions that were received
+        // and acknowledged.
         error = await _scene.StopReceiving(cancel).ConfigureAwait(false);
         error = error.Length > 0 ? error : await _scene.Apply(limit, cancel).ConfigureAwait(false);
         error = error.Length > 0 || seen is not null ? error : await MakeUser(cancel).ConfigureAwait(false);
@@ -93,7 +92,8 @@ internal sealed class MariadbPromotion : ICandidate
             + $"set global {sql.Acknowledging} = 0; set global {sql.Waiting} = 1",
             cancel).ConfigureAwait(false);
 
-        // Who was connected before would go on to write under the replica's number: see MariadbPrograms.ReplicaIdOf.
+        // Existing sessions would keep writing under the replica's server_id, so they are disconnected. See
+        // MariadbPrograms.ReplicaIdOf.
         await _scene.SendClientsAway(cancel).ConfigureAwait(false);
         var refused = await committing.ConfigureAwait(false);
         await telling.ConfigureAwait(false);
@@ -102,7 +102,8 @@ internal sealed class MariadbPromotion : ICandidate
             return refused.Length > 0 ? $"the promotion could not be committed: {refused}" : error;
         }
 
-        // Known before the promotion is: the engine would take the place away again for a replica with a higher score.
+        // Publish the primary's score before the promotion is reported. Otherwise the scheduler would move the role to
+        // a replica with a higher score.
         _parts.Committed();
         var scoring = facts.Score(PromotionScoreMachine.Primary, cancel);
         _scene.Folder.Write(new DataMark(own.SystemId, record.Reached.Timeline, DataMark.Rest, ""));
@@ -145,7 +146,8 @@ internal sealed class MariadbPromotion : ICandidate
             {
                 if (_scene.Folder.Mark is { } mark && mark.Era < after.Position.Timeline)
                 {
-                    // It has all of the other's history now.
+                    // This node has now caught up with the other node's history, so it adopts that node's era
+                    // (promotion number).
                     _scene.Folder.Write(mark with { Era = after.Position.Timeline });
                 }
 
@@ -163,11 +165,12 @@ internal sealed class MariadbPromotion : ICandidate
         return $"{after.Node} has more of the log ({after.Position}), and does not give it";
     }
 
-    // Before the first commit has to wait for a replica: none could come without it.
+    // Creates the replication user. This must happen before commits start to wait for a replica, because no replica can
+    // connect without it.
     private Task<string> MakeUser(CancellationToken cancel) => _scene.Do(
         sql => sql.MakeUser(_scene.Settings, MariadbPrograms.PrimaryIdOf(_scene.Facts.Cluster.Self)), cancel);
 
-    // What is in the log, without what still waits for a replica.
+    // Returns the number of completed commits: those in the binlog, minus those still waiting for a replica.
     private async Task<long?> Completed() => _scene.Last is { } look
         && await _scene.Texts(look.Dialect.CompletedText, CancellationToken.None).ConfigureAwait(false) is [var text]
         && text.Split(' ', 2) is [var waiting, var position]

@@ -9,14 +9,15 @@ using MySqlConnector;
 
 namespace Ha.Mariadb;
 
-/// <summary>One server on this host and all that is needed to work with it.</summary>
+/// <summary>The local MariaDB or MySQL server: its settings, process, data directory and SQL connection, and the basic
+/// operations on them.</summary>
 internal sealed class MariadbScene : IDisposable
 {
     private static readonly TimeSpan s_quick = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(2);
     private static readonly string s_boot = BootOf();
 
-    // A thread of the server that waits for nobody has ended by then.
+    // A replication thread that is not blocked stops within this time.
     private static readonly TimeSpan s_hurryInterval = TimeSpan.FromMilliseconds(15);
 
     private readonly SemaphoreSlim _opening = new(1, 1);
@@ -52,34 +53,37 @@ internal sealed class MariadbScene : IDisposable
 
     public LineageWords Lineage { get; }
 
-    /// <summary>Given when this replica lets go of its primary for somebody else's promotion.</summary>
+    /// <summary>The promise to stay disconnected from the old primary, given when this replica detaches for a
+    /// promotion.</summary>
     public StandbyPromise Promise { get; }
 
-    /// <summary>That promise still holds.</summary>
+    /// <summary>True while the server must stay disconnected from the old primary because of a promotion
+    /// poll.</summary>
     public bool IsPromised => Promise.Holds(Era);
 
-    /// <summary>What the server said last; null since it does not run.</summary>
+    /// <summary>The most recently queried status, or null if the server has not responded since it was last
+    /// stopped.</summary>
     public MariadbLook? Last { get; private set; }
 
-    /// <summary>How long it has not answered.</summary>
+    /// <summary>The time since the server last responded to a status query.</summary>
     public TimeSpan Silence => Time.GetElapsedTime(_lookedAt);
 
-    /// <summary>Why it let nobody in the last time.</summary>
+    /// <summary>The reason why the most recent failed request to the server failed.</summary>
     public string Refusal { get; private set; } = "the server does not answer";
 
-    // One promotion: also where the same node was promoted again.
+    // Identifies the current promotion. It changes even if the same node is promoted again.
     private string? Era => Facts.Record is { } record
         ? string.Create(CultureInfo.InvariantCulture, $"{record.Primary} {record.Reached.Timeline}") : null;
 
-    /// <summary>This run of the server, known by its process.</summary>
+    /// <summary>Identifies the current run of the server by boot ID, PID and process start time.</summary>
     public string Run => string.Create(CultureInfo.InvariantCulture, $"{s_boot}.{Process.Id}.{GroupProcess.Find(Process.Id)?.StartedAt}");
 
-    /// <summary>The data has every row that this server ever acknowledged: also those that it had received from a
-    /// primary when it ended, and not applied.</summary>
+    /// <summary>True if the data contains every row that this server ever acknowledged. It is false after an exit that
+    /// may have lost received but unapplied transactions.</summary>
     public bool IsComplete => Folder.Mark is { } mark
         && (mark.Run == DataMark.Rest || (Process.IsAlive() && mark.Run == Run));
 
-    /// <summary>These settings are valid from now on: of the same data folder and account.</summary>
+    /// <summary>Switches to new settings, which must have the same data directory and account.</summary>
     [MemberNotNull(nameof(Settings), nameof(Folder), nameof(Programs))]
     public void Take(MariadbSettings settings)
     {
@@ -91,7 +95,7 @@ internal sealed class MariadbScene : IDisposable
         }
     }
 
-    /// <summary>Asks the server how it is; null where it does not say.</summary>
+    /// <summary>Queries the server's status. Returns null if the query fails.</summary>
     public async Task<MariadbLook?> Look(CancellationToken cancel)
     {
         if (await With(session => session.Look(cancel), cancel).ConfigureAwait(false) is not { } look)
@@ -103,8 +107,8 @@ internal sealed class MariadbScene : IDisposable
         return look;
     }
 
-    /// <summary>Does something, in the words of the server that runs.</summary>
-    /// <returns>Empty, or why it was not done; after the time it may still be done.</returns>
+    /// <summary>Executes SQL that is built for the running server's dialect.</summary>
+    /// <returns>An error message, or empty on success. After a timeout, the statement may still take effect.</returns>
     public async Task<string> Do(Func<ServerDialect, string> text, TimeSpan timeout, CancellationToken cancel)
     {
         var isDone = await With(
@@ -117,25 +121,24 @@ internal sealed class MariadbScene : IDisposable
         return isDone ?? Refusal;
     }
 
-    /// <summary>The same for what takes milliseconds.</summary>
+    /// <summary>Executes dialect-specific SQL that normally takes milliseconds, with a short timeout.</summary>
     public Task<string> Do(Func<ServerDialect, string> text, CancellationToken cancel) => Do(text, s_quick, cancel);
 
-    /// <summary>The same for what all servers understand.</summary>
+    /// <summary>Executes SQL that is the same for MariaDB and MySQL, with a short timeout.</summary>
     public Task<string> Do(string text, CancellationToken cancel) => Do(_ => text, cancel);
 
-    /// <summary>Asks for one text; null where the server does not say.</summary>
+    /// <summary>Runs a query that returns a single value. Returns null if the query fails.</summary>
     public Task<string?> Text(string text, TimeSpan timeout, CancellationToken cancel) =>
         With<string>(async session => await session.Text(text, timeout, cancel).ConfigureAwait(false), cancel);
 
-    /// <summary>Asks for the first column of all rows; null where the server does not say.</summary>
+    /// <summary>Runs a query and returns the first column of every row, or null if the query fails.</summary>
     public Task<IReadOnlyList<string>?> Texts(string text, CancellationToken cancel) =>
         With(session => session.Texts(text, cancel), cancel);
 
-    /// <summary>Closes the connections of all clients: of this agent, and of replicas, none. A replica that is just
-    /// saying where it wants to begin would connect again, and begin anywhere.</summary>
-    /// <param name="cancel">Ends the waiting.</param>
-    /// <param name="spared">A condition on the process list: who else stays.</param>
-    /// <returns>False where one may be left.</returns>
+    /// <summary>Kills all client connections except those of this agent and of replicas. A replica that is killed while
+    /// sending its start position would reconnect and start from an arbitrary position.</summary>
+    /// <param name="spared">An SQL condition on the process list that selects further connections to keep.</param>
+    /// <returns>False if a client may still be connected.</returns>
     public async Task<bool> SendClientsAway(CancellationToken cancel, string spared = "false")
     {
         var clients = await Texts(
@@ -153,15 +156,16 @@ internal sealed class MariadbScene : IDisposable
         return areGone;
     }
 
-    /// <summary>The server is gone, or another will come: what it said counts no more.</summary>
+    /// <summary>Closes the connection and discards the cached status, because the server has exited or is being
+    /// restarted.</summary>
     public void Forget()
     {
         Drop();
         (Last, _lookedAt) = (null, Time.GetTimestamp());
     }
 
-    /// <summary>How far this node's data reaches; null where that cannot be said now, as while it may lack rows that it
-    /// acknowledged.</summary>
+    /// <summary>Returns this node's replication position for a promotion poll. Returns null if the position is unknown
+    /// or unreliable, such as when acknowledged rows may be missing.</summary>
     public async Task<DataReport?> Report(CancellationToken cancel)
     {
         var self = Facts.Cluster.Self;
@@ -201,9 +205,9 @@ internal sealed class MariadbScene : IDisposable
                 IsAtRest: look is { IsReadOnly: true, IsWaiting: false });
     }
 
-    /// <summary>Lets go of the primary, if this is a replica that runs: after that it receives nothing more. What it
-    /// has received it goes on to apply; to stop that, too, would throw it away.</summary>
-    /// <returns>False where it still receives.</returns>
+    /// <summary>Disconnects a running replica from its primary, so that it receives and acknowledges nothing more. The
+    /// SQL thread keeps running, because stopping it would discard the relay log.</summary>
+    /// <returns>False if the replica may still be receiving.</returns>
     public async Task<bool> LetGo(CancellationToken cancel)
     {
         if (!Process.IsAlive())
@@ -216,9 +220,10 @@ internal sealed class MariadbScene : IDisposable
             && (await StopReceiving(cancel).ConfigureAwait(false)).Length == 0;
     }
 
-    /// <summary>Ends the thread that receives and acknowledges, and waits for its end. MariaDB's first connects to its
-    /// primary once more, to say good-bye, and would wait a second for a host that is gone: that is cut.</summary>
-    /// <returns>Empty, or why it may still receive.</returns>
+    /// <summary>Stops the I/O thread and waits for it to exit. MariaDB's I/O thread first opens a new connection to the
+    /// primary to end its session there, and would wait a second for an unreachable host, so that connection is
+    /// aborted.</summary>
+    /// <returns>An error message if the thread may still be running, otherwise empty.</returns>
     public async Task<string> StopReceiving(CancellationToken cancel)
     {
         var stopping = Do(sql => $"stop {sql.Replica} io_thread", cancel);
@@ -230,8 +235,9 @@ internal sealed class MariadbScene : IDisposable
         return await stopping.ConfigureAwait(false);
     }
 
-    /// <summary>Ends the threads that apply: after <see cref="Apply"/>, since what is left is thrown away.</summary>
-    /// <returns>Empty, or why they may still run.</returns>
+    /// <summary>Stops the SQL threads. Call <see cref="Apply"/> first, because unapplied transactions are
+    /// discarded.</summary>
+    /// <returns>An error message if the threads may still be running, otherwise empty.</returns>
     public async Task<string> StopApplying(CancellationToken cancel)
     {
         var stopping = Do(sql => $"stop {sql.Replica}", cancel);
@@ -239,7 +245,8 @@ internal sealed class MariadbScene : IDisposable
         {
             try
             {
-                // With one of them all give up, and take back the half: nobody was told of that.
+                // Killing one applier worker makes all of them stop and roll back the partly received transaction,
+                // which was never acknowledged.
                 using var side = await MariadbSession.Open(Settings, Account).ConfigureAwait(false);
                 if (await side.Texts(text, cancel).ConfigureAwait(false) is [var id, ..])
                 {
@@ -248,15 +255,15 @@ internal sealed class MariadbScene : IDisposable
             }
             catch (Exception e) when (IsExpected(e))
             {
-                // It has ended by itself, or the statement will say why not.
+                // Either the worker has already exited, or the pending stop statement will report the error.
             }
         }
 
         return await stopping.ConfigureAwait(false);
     }
 
-    /// <summary>Waits until all that was received is applied.</summary>
-    /// <returns>Empty, or why it is not.</returns>
+    /// <summary>Waits until the server has applied all received transactions.</summary>
+    /// <returns>An error message, or empty on success.</returns>
     public async Task<string> Apply(TimeSpan limit, CancellationToken cancel)
     {
         if (await Look(cancel).ConfigureAwait(false) is not { } look)
@@ -286,10 +293,11 @@ internal sealed class MariadbScene : IDisposable
         };
     }
 
-    /// <summary>Ends the server: one that stops cleanly where that is right, any other at once.</summary>
-    /// <param name="isClean">It has nothing that waits for others, and may write all that is in its memory.</param>
-    /// <param name="limit">How long it may take in all.</param>
-    /// <returns>False where a process cannot be ended.</returns>
+    /// <summary>Terminates the server, either with a clean shutdown or with SIGKILL.</summary>
+    /// <param name="isClean">True to try a clean shutdown first. This is safe only if no commit is waiting for a
+    /// replica.</param>
+    /// <param name="limit">The total time allowed.</param>
+    /// <returns>False if a process could not be killed.</returns>
     public async Task<bool> End(bool isClean, TimeSpan limit)
     {
         Drop();
@@ -316,7 +324,8 @@ internal sealed class MariadbScene : IDisposable
         Process.Dispose();
     }
 
-    /// <summary>What goes wrong with a server is expected to.</summary>
+    /// <summary>True if the exception is an expected failure of the server or its connection rather than a
+    /// bug.</summary>
     public static bool IsExpected(Exception e) => e is MySqlException or IOException or TimeoutException
         or InvalidOperationException or System.Net.Sockets.SocketException or UnauthorizedAccessException;
 
@@ -360,7 +369,7 @@ internal sealed class MariadbScene : IDisposable
 
     private void Drop() => Interlocked.Exchange(ref _session, null)?.Dispose();
 
-    // Of an earlier boot a process may have the same number, and have begun at the same time.
+    // The boot ID is needed because a process from an earlier boot can have the same PID and start time.
     private static string BootOf()
     {
         try

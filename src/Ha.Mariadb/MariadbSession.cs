@@ -5,9 +5,9 @@ using MySqlConnector;
 
 namespace Ha.Mariadb;
 
-/// <summary>An open connection to the server on this host.</summary>
-/// <remarks>Nothing is ever cancelled, only given up: the library cancels by KILL QUERY, and a commit that waits for
-/// its replica is acknowledged by that.</remarks>
+/// <summary>An SQL connection to the local MariaDB or MySQL server.</summary>
+/// <remarks>Statements are never canceled, only abandoned. MySqlConnector cancels with KILL QUERY, which would make a
+/// commit that is waiting for a replica report success.</remarks>
 internal sealed class MariadbSession : IDisposable
 {
     private readonly MySqlConnection _connection;
@@ -16,14 +16,15 @@ internal sealed class MariadbSession : IDisposable
     private MariadbSession(MySqlConnection connection, ServerDialect dialect) =>
         (_connection, Dialect, Id) = (connection, dialect, (uint)connection.ServerThread);
 
-    /// <summary>What the server speaks.</summary>
+    /// <summary>Whether the server is MariaDB or MySQL.</summary>
     public ServerDialect Dialect { get; }
 
-    /// <summary>The connection's number at the server.</summary>
+    /// <summary>The connection ID in the server's process list.</summary>
     public uint Id { get; }
 
-    /// <summary>Connects by the local socket, as the server's own account: the server knows it by that.</summary>
-    /// <exception cref="MySqlException">The server does not let us in, or is not ready.</exception>
+    /// <summary>Connects through the Unix socket as the server's own account, which the server authenticates by peer
+    /// credentials.</summary>
+    /// <exception cref="MySqlException">The server rejects the login or is not ready.</exception>
     public static Task<MariadbSession> Open(MariadbSettings settings, ServerAccount account) => account.As(() =>
     {
         var connection = new MySqlConnection(new MySqlConnectionStringBuilder
@@ -41,16 +42,18 @@ internal sealed class MariadbSession : IDisposable
         }.ConnectionString);
         connection.Open();
 
-        // Texts are quoted in one way alone. The version that a server greets with is whatever it was set to.
+        // Clear sql_mode so that string escaping is predictable. Detect MariaDB by an executable comment, because the
+        // version in the handshake is configurable.
         using var command = new MySqlCommand(
             "set session sql_mode = '', session wait_timeout = 31536000; select 'mysql' /*M! = 'mariadb' */", connection);
         return new MariadbSession(connection, command.ExecuteScalar() is "mysql" ? ServerDialect.Mysql : ServerDialect.Mariadb);
     });
 
-    /// <summary>The server lets this connection go on: what it refused was one statement.</summary>
+    /// <summary>True if the connection is still usable. After an error, this means that only the statement
+    /// failed.</summary>
     public bool IsOpen => _connection.State == System.Data.ConnectionState.Open;
 
-    /// <summary>Looks at the server.</summary>
+    /// <summary>Queries the server's status.</summary>
     public async Task<MariadbLook> Look(CancellationToken cancel)
     {
         using var turn = await Turn(cancel).ConfigureAwait(false);
@@ -69,7 +72,7 @@ internal sealed class MariadbSession : IDisposable
         return Dialect.LookOf(said);
     }
 
-    /// <summary>Asks for one text; empty for null.</summary>
+    /// <summary>Runs a query that returns a single value. Returns empty for NULL.</summary>
     public async Task<string> Text(string text, TimeSpan timeout, CancellationToken cancel)
     {
         using var turn = await Turn(cancel).ConfigureAwait(false);
@@ -78,7 +81,7 @@ internal sealed class MariadbSession : IDisposable
             await command.ExecuteScalarAsync(CancellationToken.None).ConfigureAwait(false), CultureInfo.InvariantCulture) ?? "";
     }
 
-    /// <summary>Asks for the first column of all rows.</summary>
+    /// <summary>Runs a query and returns the first column of every row.</summary>
     public async Task<IReadOnlyList<string>> Texts(string text, CancellationToken cancel)
     {
         using var turn = await Turn(cancel).ConfigureAwait(false);
@@ -93,10 +96,10 @@ internal sealed class MariadbSession : IDisposable
         return texts;
     }
 
-    /// <summary>Does something.</summary>
-    /// <param name="text">What.</param>
-    /// <param name="timeout">How long it may take: the connection is closed then, and the server may go on.</param>
-    /// <param name="cancel">Ends the waiting for our turn.</param>
+    /// <summary>Executes SQL statements.</summary>
+    /// <param name="timeout">After this time the connection is closed, but the server may continue the
+    /// statement.</param>
+    /// <param name="cancel">Cancels only the wait for the connection to become free.</param>
     public async Task Do(string text, TimeSpan timeout, CancellationToken cancel)
     {
         using var turn = await Turn(cancel).ConfigureAwait(false);
@@ -104,17 +107,17 @@ internal sealed class MariadbSession : IDisposable
         await command.ExecuteNonQueryAsync(CancellationToken.None).ConfigureAwait(false);
     }
 
-    /// <summary>A text as the server reads it.</summary>
+    /// <summary>Returns the text as an SQL string literal.</summary>
     public static string Quoted(string text) =>
         $"'{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("'", "''", StringComparison.Ordinal)}'";
 
     /// <inheritdoc/>
     public void Dispose() =>
-        // Saying good-bye may wait for a server that does not answer: on a thread that nobody else needs.
+        // Closing can block on an unresponsive server, so it runs on a dedicated thread.
         _ = Task.Factory.StartNew(
             Close, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    // In its turn: a connection must not be closed under a statement of another thread's.
+    // Takes the mutex first, because the connection must not be closed while another thread is running a statement.
     private void Close()
     {
         _turn.Wait();

@@ -4,10 +4,10 @@ using Ha.Resources.Agents;
 
 namespace Ha.Mariadb;
 
-/// <summary>The parameters of ha:mariadb, read.</summary>
+/// <summary>The parsed parameters of an <c>ha:mariadb</c> resource.</summary>
 public sealed record MariadbSettings
 {
-    /// <summary>What the agent says of itself.</summary>
+    /// <summary>The agent's metadata: its parameters and actions.</summary>
     public static readonly AgentMetadata Metadata = new()
     {
         Agent = new AgentName("ha", null, "mariadb"),
@@ -57,40 +57,42 @@ public sealed record MariadbSettings
         ],
     };
 
-    /// <summary>The data folder.</summary>
+    /// <summary>The data directory.</summary>
     public required string Data { get; init; }
 
-    /// <summary>The server's program; null for where packages have it.</summary>
+    /// <summary>The path of the server binary; null to search the standard package locations.</summary>
     public string? Binary { get; init; }
 
-    /// <summary>The only configuration file; null for those that the server reads by itself.</summary>
+    /// <summary>The only configuration file to read; null to use the server's default files.</summary>
     public string? ConfigFile { get; init; }
 
-    /// <summary>The account that the server runs as, and the database user that the agent is.</summary>
+    /// <summary>The account that the server runs as. The agent connects as the database user of the same
+    /// name.</summary>
     public required string User { get; init; }
 
     /// <summary>The server's port, the same on all nodes.</summary>
     public int Port { get; init; }
 
-    /// <summary>The server's local socket.</summary>
+    /// <summary>The path of the server's Unix socket.</summary>
     public required string Socket { get; init; }
 
-    /// <summary>Who replicas connect as.</summary>
+    /// <summary>The database user that replicas connect as.</summary>
     public required string ReplicationUser { get; init; }
 
-    /// <summary>His password; null for none.</summary>
+    /// <summary>The password of the replication user; null if there is none.</summary>
     public string? ReplicationPassword { get; init; }
 
-    /// <summary>Where a host takes a copy of the primary's data.</summary>
+    /// <summary>The port on which a node listens to receive a copy of the primary's data.</summary>
     public int CopyPort { get; init; }
 
-    /// <summary>A server whose data cannot follow takes a fresh copy; false leaves it to a person.</summary>
+    /// <summary>True if data that cannot replicate from the primary is replaced by a fresh copy automatically; false
+    /// leaves that to the administrator.</summary>
     public bool IsCloned { get; init; }
 
-    /// <summary>A server that has not answered for this long has failed.</summary>
+    /// <summary>The time after which an unresponsive server counts as failed.</summary>
     public TimeSpan SilenceTimeout { get; init; }
 
-    /// <summary>Reads them. Null, with what is wrong, where they make no sense.</summary>
+    /// <summary>Parses the resource's parameters. Returns null and an error message if they are invalid.</summary>
     public static (MariadbSettings? Settings, string Error) Read(ValueMap<string> parameters)
     {
         var errors = new List<string>();

@@ -2,11 +2,12 @@ using System.Text.RegularExpressions;
 
 namespace Ha.Mariadb;
 
-/// <summary>Which versions of MariaDB are used.</summary>
+/// <summary>Determines which MariaDB versions the agent supports.</summary>
 public static partial class MariadbVersions
 {
-    // A replica's setting decided there which end of the log a crashed server kept, also on one that went on as primary
-    // (MDEV-33465): the first version of each series without that. Series that ended before it are not here.
+    // The first version of each release series that is free of MDEV-33465. With that bug, a replica setting decided
+    // whether crash recovery truncated the binlog, even on a server that continued as primary. Series that were
+    // discontinued before the fix are not listed.
     private static readonly Version[] s_mended =
     [
         new(10, 5, 0), new(10, 6, 19), new(10, 11, 9), new(11, 1, 6), new(11, 2, 5), new(11, 4, 3),
@@ -14,12 +15,12 @@ public static partial class MariadbVersions
 
     private static readonly Version s_allMended = new(11, 5);
 
-    /// <summary>Version in what a program says of itself, such as "mariadbd  Ver 10.11.18-MariaDB-0+deb12u1 for ...";
-    /// null where there is none.</summary>
+    /// <summary>Parses the version from <c>--version</c> output, such as "mariadbd Ver 10.11.18-MariaDB-0+deb12u1 for
+    /// ...". Returns null if there is none.</summary>
     public static Version? Of(string said) =>
         Number().Match(said.Split(" Ver ")[^1]) is { Success: true } match ? Version.Parse(match.Value) : null;
 
-    /// <summary>Why a server of this version cannot be used; empty where it can.</summary>
+    /// <summary>Returns the reason why this version is unsupported, or empty if it is supported.</summary>
     public static string Refusal(Version version) => version >= s_allMended || Array.Exists(
             s_mended, one => one.Major == version.Major && one.Minor == version.Minor && version >= one) ? ""
         : version < s_mended[0] ? $"MariaDB {version} is too old; ha:mariadb needs 10.5 or later"

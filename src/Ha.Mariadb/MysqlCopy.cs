@@ -6,22 +6,24 @@ using static Ha.Mariadb.MariadbSession;
 
 namespace Ha.Mariadb;
 
-/// <summary>Fresh copies by MySQL's clone plugin. Only a running server can take one: so an empty one, the seed, is
-/// made beside the data, without a network port. The data stays as it is until the copy is whole.</summary>
+/// <summary>Copies a MySQL primary's data with the clone plugin. Only a running server can receive a clone, so a
+/// temporary empty server (the seed) is started next to the data, without a network port. The existing data is
+/// untouched until the copy is complete.</summary>
 internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
 {
     private const string Threads = "select id from information_schema.processlist where";
 
-    // Word of a node that wants a copy: a number of its own. The primary's: these numbers, and tables that forbid it.
+    // Node attributes. A node requests a copy by publishing a request number. The primary replies with the request
+    // numbers and any tables that prevent cloning.
     private const string Wanted = "clone-wanted";
     private const string Answered = "clone-answered";
 
-    // The plugin copies them without their rows, and does not say so.
+    // Finds tables of storage engines that the clone plugin silently copies without their rows.
     private const string LostTables =
         "select concat(table_schema, '.', table_name) from information_schema.tables where engine in ('MyISAM', 'CSV', 'ARCHIVE') "
         + "and table_schema <> 'mysql' order by 1 limit 3";
 
-    // A primary gives one copy at a time.
+    // MySQL's error number for too many concurrent clones: a primary serves only one at a time.
     private const int TooManyCopies = 3634;
 
     private static readonly TimeSpan s_seedTimeout = TimeSpan.FromMinutes(5);
@@ -32,14 +34,15 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
     private static readonly TimeSpan s_lookInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_busyInterval = TimeSpan.FromSeconds(1);
 
-    // The thread of the copy for which the primary is read-only.
+    // The process list ID of the clone for which the primary was made read-only; null if there is none.
     private string? _heldFor;
 
     /// <inheritdoc/>
     public bool IsHoldingWrites => _heldFor is not null;
 
-    /// <summary>A copy does not end while a commit waits for a replica, and without the copy there may never be a
-    /// replica: the primary then takes no writes until it is made. Where there are replicas nobody waits so.</summary>
+    /// <summary>Answers clone requests and resolves a deadlock: a clone cannot finish while a commit waits for a
+    /// replica, and there may be no replica until the clone finishes. In that case the primary is made read-only until
+    /// the clone ends. The deadlock cannot occur while a replica is connected.</summary>
     public async Task Give(CancellationToken cancel)
     {
         await Answer(cancel).ConfigureAwait(false);
@@ -83,7 +86,7 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
                 return ("", refusal);
             }
 
-            // The plugin makes the copy's folder itself.
+            // The staging directory must not exist, because the clone plugin creates it.
             await RemoveSeed().ConfigureAwait(false);
             scene.Account.Files(() => FolderPlace.Delete(fresh));
             scene.Account.MakeFolder(folder, (UnixFileMode)0b111_000_000);
@@ -104,8 +107,9 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
         }
     }
 
-    /// <summary>InnoDB would take the files of half a copy for its own; and a log that is kept outside of the data
-    /// folder would give a fresh copy the transactions of the data before it.</summary>
+    /// <summary>Removes the seed and any partial copy, whose files InnoDB would mistake for its own. For a fresh copy
+    /// it also deletes the old binlog, which may be outside the data directory and would add the previous data's
+    /// transactions to the copy.</summary>
     public async Task ClearUp(CancellationToken cancel)
     {
         await RemoveSeed().ConfigureAwait(false);
@@ -164,8 +168,9 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
         }
     }
 
-    // A commit goes on waiting when its connection is killed; only an end of all waiting frees it. Nobody hears of a
-    // commit then: no write can begin while the seal waits for its lock, and who began one before was sent away.
+    // Killing a connection does not end its commit's wait for a replica; only disabling semi-sync does. No client sees
+    // such a commit succeed: new writes are blocked while super_read_only waits for its lock, and clients with earlier
+    // writes have been disconnected.
     private async Task FreeWaiting(CancellationToken cancel)
     {
         using var side = await Open(scene.Settings, scene.Account).ConfigureAwait(false);
@@ -214,7 +219,7 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
             + $"identified by {Quoted(settings.ReplicationPassword ?? "")} data directory = {Quoted(fresh)} require ssl";
         var cloning = seed.Do(text, s_copyTimeout, cancel);
 
-        // The plugin would wait minutes for a primary that is gone.
+        // Watch the primary during the clone, because the plugin would wait for minutes if the primary disappeared.
         while (facts.Record?.Reached.Timeline == record.Reached.Timeline && facts.PrimaryAt(record.Primary) is not null)
         {
             await Task.Delay(s_lookInterval, scene.Time, cancel).ConfigureAwait(false);
@@ -235,7 +240,7 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
         return $"{record.Primary} ceased to be primary while it was copied";
     }
 
-    // Also one that a program before this one began.
+    // Also kills a seed server that a previous daemon process started.
     private async Task RemoveSeed()
     {
         using var process = new ServerProcess(scene.Folder.SeedFolder, scene.Account, MariadbPrograms.ProcessNames);

@@ -4,20 +4,22 @@ using static Ha.Mariadb.MariadbSession;
 
 namespace Ha.Mariadb;
 
-/// <summary>MySQL, 8.0.26 to 8.4.</summary>
+/// <summary>The SQL statements and server options for MySQL 8.0.26 to 8.4.</summary>
 internal sealed class MysqlDialect : ServerDialect
 {
-    /// <summary>The plugins that the agent needs; a server that takes a copy must have them, too.</summary>
+    /// <summary>The option that loads the plugins the agent needs. The temporary server that receives a clone needs
+    /// them too.</summary>
     public const string Plugins = "--plugin-load-add=auth_socket.so;mysql_clone.so;semisync_source.so;semisync_replica.so";
 
-    // "change replication source" takes no more.
+    // The longest password that CHANGE REPLICATION SOURCE accepts.
     private const int MostPasswordBytes = 32;
 
-    // The first with the words source and replica in all names, and the first of a series that has other options.
+    // 8.0.26 is the first version that uses "source" and "replica" in all names. 9.0 has different options.
     private static readonly Version s_oldest = new(8, 0, 26);
     private static readonly Version s_tooNew = new(9, 0);
 
-    // A copy has all these files in one folder.
+    // Options that move InnoDB files out of the data directory. They are unsupported because a clone puts all files in
+    // one directory.
     private static readonly string[] s_otherFolders =
         ["innodb-data-home-dir", "innodb-log-group-home-dir", "innodb-undo-directory", "innodb-directories"];
 
@@ -31,7 +33,8 @@ internal sealed class MysqlDialect : ServerDialect
 
     public override bool SealsAll => true;
 
-    // In this order no transaction is missed, and none seems errant: it is received, then owned, then executed.
+    // The query order matters. A transaction is first received, then owned, then executed, so with this order none is
+    // missed and none appears errant.
     public override string LookText =>
         "select @@global.gtid_owned owned; select @@global.read_only closed, @@global.super_read_only sealed, "
         + $"@@global.gtid_executed executed, @@global.{Acknowledging} acknowledging, @@global.{Waiting} waiting, "
@@ -52,7 +55,8 @@ internal sealed class MysqlDialect : ServerDialect
             ?? throw new InvalidOperationException($"'{SafeText.Of(said[name])}' is no set of transactions");
         var (executed, received, isWaiting) = (Set("executed"), Set("Retrieved_Gtid_Set"), IsOn(said["waiting"]));
 
-        // What waits for a replica is in the log, and may be acknowledged already, before it counts as executed.
+        // A commit that waits for a replica is already in the binlog, and may be acknowledged, before it appears in
+        // gtid_executed.
         var logged = isWaiting ? executed.With(Set("owned")) : executed;
         return new MariadbLook(
             this, IsOn(said["closed"]), IsOn(said["sealed"]), logged.Text, executed.Text, IsOn(said["acknowledging"]), isWaiting,
@@ -69,21 +73,23 @@ internal sealed class MysqlDialect : ServerDialect
     public override string MakeUser(MariadbSettings settings, uint primaryId) =>
         $"set global super_read_only = 0; {UserText(settings, "replication slave, backup_admin")}; {Seal}";
 
-    // A copy knows its transactions.
+    // A MySQL clone already includes its GTID set, so no position needs to be set.
     public override string BeginCopy(string position) => Seal;
 
-    // MariaDB's packages make this user by themselves. Whoever is that account owns the data anyway.
+    // Creates the agent's socket-authenticated user, which MariaDB's packages create automatically. This grants nothing
+    // new, because that account already owns the data files.
     public override string FirstStatements(MariadbSettings settings) =>
         "set session sql_log_bin = 0;\nset global super_read_only = 0;\n"
         + $"create user if not exists {Quoted(settings.User)}@localhost identified with auth_socket;\n"
         + $"grant all on *.* to {Quoted(settings.User)}@localhost with grant option;\n{Seal};\n";
 
-    // It keeps all of its log after a crash, whatever it will be: see LineageChecks.
+    // isWhole is unused because MySQL always keeps its whole binlog after a crash. LineageChecks detects the resulting
+    // divergence.
     public override IEnumerable<string> Options(
         MariadbSettings settings, bool isWhole, IReadOnlyList<string> configured) =>
     [
         Plugins, $"--init-file={settings.Data}/{MariadbFolder.FirstFile}", "--super-read-only=1",
-        // What "set persist" keeps would win over this command line.
+        // Values saved with SET PERSIST would otherwise override this command line.
         "--persisted-globals-load=OFF",
         "--skip-replica-start=1", "--log-replica-updates=1", "--gtid-mode=ON", "--enforce-gtid-consistency=ON",
         "--binlog-error-action=ABORT_SERVER", "--binlog-order-commits=1", "--relay-log-recovery=1",
@@ -92,7 +98,7 @@ internal sealed class MysqlDialect : ServerDialect
         "--rpl-semi-sync-replica-enabled=0", "--rpl-semi-sync-source-enabled=0",
         "--rpl-semi-sync-source-timeout=4294967295", "--rpl-semi-sync-source-wait-no-replica=1",
         "--rpl-semi-sync-source-wait-for-replica-count=1", "--rpl-semi-sync-source-wait-point=AFTER_SYNC",
-        // Said again, since a skip-log-bin may stand after it.
+        // Repeat log-bin on the command line, because a later skip-log-bin in the configuration could disable it.
         ValueOf(configured, "log-bin") is "" ? "--log-bin" : $"--log-bin={ValueOf(configured, "log-bin") ?? "binlog"}",
     ];
 

@@ -6,14 +6,14 @@ using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 
-/// <summary>A program of the server's account that reads or writes much: its data go through a pipe, and are kept
-/// nowhere.</summary>
+/// <summary>A child process that runs under the server's account and streams bulk data through pipes, without storing
+/// it.</summary>
 internal sealed class PipedProgram : IDisposable
 {
-    // Of what it says the end tells why it failed.
+    // Only the end of stderr is kept, because that is where the cause of a failure appears.
     private const int KeptLetters = 4000;
 
-    // This program is spared when memory runs out; what it starts is not.
+    // Resets the OOM score, so that the child does not inherit the daemon's protection from the OOM killer.
     private const string Script = "echo 0 > /proc/self/oom_score_adj; exec \"$@\"";
 
     private readonly Process _process;
@@ -26,15 +26,14 @@ internal sealed class PipedProgram : IDisposable
         _listening = Task.Run(Listen);
     }
 
-    /// <summary>What it reads.</summary>
+    /// <summary>The child's standard input.</summary>
     public Stream Input => _process.StandardInput.BaseStream;
 
-    /// <summary>What it writes.</summary>
+    /// <summary>The child's standard output.</summary>
     public Stream Output => _process.StandardOutput.BaseStream;
 
-    /// <summary>Starts it.</summary>
-    /// <param name="account">As whom.</param>
-    /// <param name="words">The program and its arguments.</param>
+    /// <summary>Starts a program under the given account.</summary>
+    /// <param name="words">The program's path and its arguments.</param>
     public static PipedProgram Start(ServerAccount account, IReadOnlyList<string> words)
     {
         var start = new ProcessStartInfo(
@@ -59,7 +58,8 @@ internal sealed class PipedProgram : IDisposable
         return new PipedProgram(Process.Start(start)!);
     }
 
-    /// <summary>Closes its input, waits for its end, and says how it ended; empty where it ended well.</summary>
+    /// <summary>Closes the child's standard input and waits for it to exit. Returns its error message, or empty if it
+    /// succeeded.</summary>
     public async Task<string> End(CancellationToken cancel)
     {
         try
@@ -68,7 +68,7 @@ internal sealed class PipedProgram : IDisposable
         }
         catch (IOException)
         {
-            // It has ended before it had read all.
+            // The child exited before it had read all of its input.
         }
 
         await _process.WaitForExitAsync(cancel).ConfigureAwait(false);
@@ -85,7 +85,7 @@ internal sealed class PipedProgram : IDisposable
         }
         catch (InvalidOperationException)
         {
-            // It has ended by itself.
+            // The child has already exited.
         }
 
         _process.Dispose();

@@ -3,34 +3,36 @@ using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 
-/// <summary>What a replica tells its primary through the cluster.</summary>
-/// <param name="SilentUnder">Its server acknowledges nothing, and will not before a record with a higher serial names it
-/// as a voter; null while it may acknowledge.</param>
-/// <param name="IsFollowing">It receives from the primary.</param>
-/// <param name="Covered">The last point of the primary's log that it has reached: era and number of the
-/// point.</param>
-/// <param name="Wanted">The point that it must reach before it counts as having every row that it acknowledged: one that
-/// was taken after it asked for it.</param>
+/// <summary>The state that a MariaDB replica publishes to its primary in a node attribute.</summary>
+/// <param name="SilentUnder">If set, the replica acknowledges no commits, and will not until a sync record with a
+/// higher serial than this lists it as a voter. Null while it may acknowledge.</param>
+/// <param name="IsFollowing">True if it is replicating from the primary.</param>
+/// <param name="Covered">The latest sync point (a numbered binlog position published by the primary) that it has
+/// reached, as era and point number.</param>
+/// <param name="Wanted">The sync point that it must reach before it is known to have every row that it acknowledged.
+/// The primary creates this point after the replica requests it.</param>
 public sealed record ReplicaWord(long? SilentUnder, bool IsFollowing, WalPosition Covered, WalPosition Wanted)
 {
-    /// <summary>Name of the word.</summary>
+    /// <summary>The name of the replica's attribute.</summary>
     public const string Name = "replica";
 
-    /// <summary>Name of the primary's word: its latest point, and the transaction at which that is.</summary>
+    /// <summary>The name of the attribute in which the primary publishes its latest sync point and the transaction
+    /// number at that point.</summary>
     public const string PointName = "point";
 
-    /// <summary>What is wanted of a server that lost rows, until it knows which point to ask for.</summary>
+    /// <summary>An unreachable <see cref="Wanted"/> value, used by a server that may have lost rows until it has chosen
+    /// a sync point to request.</summary>
     public static readonly WalPosition Nowhere = new(int.MaxValue, 0);
 
-    /// <summary>It has every row that it ever acknowledged.</summary>
+    /// <summary>True if the replica has every row that it ever acknowledged.</summary>
     public bool IsComplete => Covered >= Wanted;
 
-    /// <summary>On one line: "12 follows 5:0/2 5:0/2".</summary>
+    /// <summary>The attribute value, such as "12 follows 5:0/2 5:0/2".</summary>
     public string Text => string.Create(
         CultureInfo.InvariantCulture,
         $"{(SilentUnder is { } serial ? serial.ToString(CultureInfo.InvariantCulture) : "-")} {(IsFollowing ? "follows" : "apart")} {Covered} {Wanted}");
 
-    /// <summary>Reads the line; null for anything else.</summary>
+    /// <summary>Parses the format of <see cref="Text"/>. Returns null if the text is invalid.</summary>
     public static ReplicaWord? Parse(string? text)
     {
         long serial = 0;

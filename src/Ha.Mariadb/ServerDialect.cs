@@ -3,91 +3,101 @@ using Ha.Resources.Agents;
 
 namespace Ha.Mariadb;
 
-/// <summary>What MariaDB and MySQL say differently: options, statements, answers, and how data is copied.</summary>
+/// <summary>The differences between MariaDB and MySQL: server options, SQL statements, result formats, and how data is
+/// copied.</summary>
 internal abstract class ServerDialect
 {
-    /// <summary>MariaDB's.</summary>
+    /// <summary>The MariaDB dialect.</summary>
     public static readonly ServerDialect Mariadb = new MariadbDialect();
 
-    /// <summary>MySQL's.</summary>
+    /// <summary>The MySQL dialect.</summary>
     public static readonly ServerDialect Mysql = new MysqlDialect();
 
-    /// <summary>What follows "start", "stop" and "reset" where replication is meant.</summary>
+    /// <summary>The keyword that follows START, STOP and RESET in replication statements: "slave" or
+    /// "replica".</summary>
     public abstract string Replica { get; }
 
-    /// <summary>The variable that lets a replica acknowledge, from its next connection on.</summary>
+    /// <summary>The variable that enables semi-sync acknowledgments on a replica. It takes effect at the replica's next
+    /// connection.</summary>
     public abstract string Acknowledging { get; }
 
-    /// <summary>The variable that lets commits wait for a replica.</summary>
+    /// <summary>The variable that makes commits on a primary wait for a replica's acknowledgment.</summary>
     public abstract string Waiting { get; }
 
-    /// <summary>Keeps from writing as many accounts as the server can.</summary>
+    /// <summary>The statement that sets the strictest read-only mode that the server supports.</summary>
     public abstract string Seal { get; }
 
-    /// <summary>That keeps all accounts from writing: on a sealed server no commit waits.</summary>
+    /// <summary>True if <see cref="Seal"/> also blocks privileged accounts, so that no commit can be waiting once it
+    /// has completed.</summary>
     public abstract bool SealsAll { get; }
 
-    /// <summary>Asks for what <see cref="LookOf"/> reads. No "show status": that stands still while a commit waits for
-    /// a replica.</summary>
+    /// <summary>The queries whose results <see cref="LookOf"/> parses. They avoid SHOW STATUS, which blocks while a
+    /// commit waits for a replica.</summary>
     public abstract string LookText { get; }
 
-    /// <summary>Asks for how many of the transactions up to a position still wait, a blank, and that
-    /// position.</summary>
+    /// <summary>A query that returns the number of commits still waiting for a replica, a space, and the GTID position
+    /// that includes them.</summary>
     public abstract string CompletedText { get; }
 
-    /// <summary>Asks for threads that keep a replica from stopping, for a minute, where it has received half a
-    /// transaction; null where none do.</summary>
+    /// <summary>A query for the applier threads that delay STOP REPLICA by a minute after a partly received
+    /// transaction. Null if the server does not have this problem.</summary>
     public abstract string? LingeringText { get; }
 
-    /// <summary>Asks for a statement that ends the long wait of one commit, and of no later one; null where a replica
-    /// that connects answers for what it has already.</summary>
+    /// <summary>A query that returns a statement to release one specific commit that has waited a long time for its
+    /// acknowledgment, without affecting later commits. Null if this is unnecessary because a connecting replica
+    /// acknowledges what it already has.</summary>
     public abstract string? StuckText { get; }
 
-    /// <summary>The function that waits until a position is applied, and gives 0 then.</summary>
+    /// <summary>The SQL function that waits until a GTID position is applied, and returns 0 on success.</summary>
     public abstract string WaitFunction { get; }
 
-    /// <summary>Reads the answers to <see cref="LookText"/>, by the names of their columns.</summary>
-    /// <exception cref="InvalidOperationException">They make no sense.</exception>
+    /// <summary>Parses the results of <see cref="LookText"/>, which are keyed by column name.</summary>
+    /// <exception cref="InvalidOperationException">A value is malformed.</exception>
     public abstract MariadbLook LookOf(IReadOnlyDictionary<string, string> said);
 
-    /// <summary>Names the server that is followed from where this one's data ends.</summary>
+    /// <summary>Returns the statements that configure replication from the given address, starting at the server's
+    /// current position.</summary>
     public abstract string Follow(MariadbSettings settings, string address, MariadbLook look);
 
-    /// <summary>Makes the user that replicas connect as, on a server that is sealed.</summary>
+    /// <summary>Returns the statements that create the replication user on a read-only server.</summary>
     public abstract string MakeUser(MariadbSettings settings, uint primaryId);
 
-    /// <summary>Lets the log of a fresh copy begin at this position.</summary>
+    /// <summary>Returns the statements that make the binlog of a fresh copy start at the given position.</summary>
     public abstract string BeginCopy(string position);
 
-    /// <summary>What the server must do before the agent can connect; null for nothing.</summary>
+    /// <summary>Returns the statements that the server must run at startup before the agent can connect, or null if
+    /// there are none.</summary>
     public abstract string? FirstStatements(MariadbSettings settings);
 
-    /// <summary>Its own part of <see cref="MariadbPrograms.Arguments"/>.</summary>
+    /// <summary>Returns the dialect-specific part of <see cref="MariadbPrograms.Arguments"/>.</summary>
     public abstract IEnumerable<string> Options(
         MariadbSettings settings, bool isWhole, IReadOnlyList<string> configured);
 
-    /// <summary>Why a server of this version cannot be used with these settings; empty where it can.</summary>
+    /// <summary>Returns the reason why this server version cannot be used with these settings, or empty if it
+    /// can.</summary>
     public abstract string Refusal(Version version, MariadbSettings settings);
 
-    /// <summary>Why no data can be copied on a host whose server has these options; empty where it can.</summary>
+    /// <summary>Returns the reason why data cannot be copied on this host with these server options, or empty if it
+    /// can.</summary>
     public abstract string CopyRefusal(IReadOnlyList<string> configured);
 
-    /// <summary>How its data is copied.</summary>
+    /// <summary>Returns the data copy method for this kind of server.</summary>
     public abstract IServerCopy CopyFor(MariadbScene scene);
 
-    /// <summary>Reads a switch.</summary>
+    /// <summary>Parses the value of a boolean server variable.</summary>
     protected static bool IsOn(string value) => value is not ("0" or "OFF" or "False");
 
-    /// <summary>Reads why a replica's thread, "IO" or "SQL", does not work.</summary>
+    /// <summary>Returns the last error of a replication thread, "IO" or "SQL".</summary>
     protected static (int Number, string Text) ErrorOf(IReadOnlyDictionary<string, string> said, string thread) => (
         int.Parse(said[$"Last_{thread}_Errno"], CultureInfo.InvariantCulture),
         SafeText.Of(said[$"Last_{thread}_Error"]));
 
-    /// <summary>How many threads apply: with fewer than four a replica falls seconds behind.</summary>
+    /// <summary>Returns the number of parallel applier threads: the configured value, but at least four. With fewer, a
+    /// replica lags by seconds.</summary>
     protected static uint ThreadsOf(string? configured) =>
         uint.TryParse(configured, CultureInfo.InvariantCulture, out var own) && own > 4 ? own : 4;
 
-    /// <summary>Makes the user of replicas, with these rights.</summary>
+    /// <summary>Returns the statements that create the replication user with the given privileges.</summary>
     protected static string UserText(MariadbSettings settings, string rights)
     {
         var user = $"{MariadbSession.Quoted(settings.ReplicationUser)}@'%'";

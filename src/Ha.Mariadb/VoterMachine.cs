@@ -3,47 +3,47 @@ using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 
-/// <summary>Another node as the primary sees it.</summary>
-/// <param name="Node">Its name.</param>
-/// <param name="IsFollowing">Its server receives from this one.</param>
-/// <param name="SilentSince">Number of the latest point when it was seen to acknowledge nothing any more: it is off, or
-/// said so. Null while it may acknowledge.</param>
-/// <param name="Covered">Number of the last point that it has reached; 0 for none.</param>
-/// <param name="Wanted">Number of the point that it must reach before it counts.</param>
+/// <summary>The primary's view of another node. A sync point is a numbered binlog position that the primary publishes
+/// and replicas report reaching.</summary>
+/// <param name="IsFollowing">True if the node replicates from this primary.</param>
+/// <param name="SilentSince">The latest sync point at the time the node was found to have stopped acknowledging,
+/// because it is down or reported so. Null while it may acknowledge.</param>
+/// <param name="Covered">The latest sync point that the node has reached; 0 for none.</param>
+/// <param name="Wanted">The sync point that the node must reach before it can be a voter.</param>
 public sealed record FollowerSeen(string Node, bool IsFollowing, long? SilentSince, long Covered, long Wanted);
 
-/// <summary>What a primary knows when it looks after the voters.</summary>
-/// <param name="Self">It.</param>
-/// <param name="Record">What is committed.</param>
-/// <param name="Point">Number of its latest point: a place in its log that others say they have reached.</param>
+/// <summary>The input of <see cref="VoterMachine"/>: the primary's view of its replicas.</summary>
+/// <param name="Self">The primary's node name.</param>
+/// <param name="Record">The committed sync record.</param>
+/// <param name="Point">The number of the latest sync point, a binlog position that replicas report reaching.</param>
 /// <param name="Others">All other nodes.</param>
 public sealed record VoterView(string Self, SyncRecord Record, long Point, ValueList<FollowerSeen> Others);
 
-/// <summary>The next step: a closed family.</summary>
+/// <summary>The next step that <see cref="VoterMachine"/> asks the primary to take.</summary>
 public abstract record VoterStep
 {
     private VoterStep()
     {
     }
 
-    /// <summary>Nothing is to be done. <paramref name="Note"/> says what is not as it should be; empty for
-    /// nothing.</summary>
+    /// <summary>Do nothing. <paramref name="Note"/> is a warning for the administrator, or empty.</summary>
     public sealed record Rest(string Note) : VoterStep;
 
-    /// <summary>Take a new point: where the log ends now, with this number.</summary>
+    /// <summary>Publish the current end of the binlog as a new sync point with this number.</summary>
     public sealed record Mark(long Number) : VoterStep;
 
-    /// <summary>Commit this record.</summary>
+    /// <summary>Commit this sync record to the cluster log.</summary>
     public sealed record Commit(SyncRecord Record) : VoterStep;
 }
 
-/// <summary>Decides who counts as having acknowledged: pure. MariaDB waits for one replica, whichever that is. So a
-/// server acknowledges only while the committed record names its node as a voter, and a voter is taken off the record
-/// only when it surely acknowledges nothing any more, and the others have all that it may have acknowledged alone.
-/// Whatever moment the primary is lost at, each acknowledged transaction is on one of the record's voters.</summary>
+/// <summary>Pure logic that maintains the voters: the replicas that may acknowledge commits.</summary>
+/// <remarks>Semi-synchronous replication accepts an acknowledgment from any one replica. A replica therefore
+/// acknowledges only while the committed sync record lists it as a voter. A voter is removed only when it has
+/// definitely stopped acknowledging and the remaining voters have everything that it alone may have acknowledged. So
+/// whenever the primary fails, every acknowledged transaction is on at least one of the record's voters.</remarks>
 public static class VoterMachine
 {
-    /// <summary>The next step.</summary>
+    /// <summary>Returns the primary's next step.</summary>
     public static VoterStep Next(VoterView view)
     {
         var record = view.Record;
@@ -53,7 +53,7 @@ public static class VoterMachine
             return new VoterStep.Mark(wanted);
         }
 
-        // Who follows and has everything may acknowledge from the next record on.
+        // Replicas that are connected and caught up may acknowledge commits once the next sync record lists them.
         var ready = view.Others
             .Where(one => one is { IsFollowing: true, Covered: > 0 } && one.Covered >= one.Wanted
                 && (one.SilentSince is not null || !record.Voters.Contains(one.Node)))
@@ -72,7 +72,8 @@ public static class VoterMachine
             return new VoterStep.Rest(NoteOf(view));
         }
 
-        // What the silent ones alone have was in the log before they went silent; what this node had, before its
+        // Before a voter is removed, the remaining voters must reach a later sync point. That covers whatever only the
+        // removed voter had: a replica received it before it stopped acknowledging, and this node had it before its
         // promotion.
         var since = silent.Select(one => one.SilentSince!.Value).DefaultIfEmpty().Max();
         return since >= view.Point ? new VoterStep.Mark(view.Point + 1)
@@ -82,27 +83,29 @@ public static class VoterMachine
                 : new VoterStep.Rest(NoteOf(view));
     }
 
-    /// <summary>The record of a promotion. Its voters stay: what was acknowledged before is where it was, and the new
-    /// primary has all of it.</summary>
-    /// <param name="self">Who is promoted.</param>
-    /// <param name="record">The record before; null for the first promotion.</param>
-    /// <param name="identity">Which database it is.</param>
-    /// <param name="number">Where its log ends.</param>
+    /// <summary>Returns the sync record for a promotion. The voters are unchanged, because they still hold the
+    /// previously acknowledged transactions, and the new primary has all of those.</summary>
+    /// <param name="self">The node being promoted.</param>
+    /// <param name="record">The previous record; null for the first promotion.</param>
+    /// <param name="identity">The database identifier.</param>
+    /// <param name="number">The new primary's latest transaction number.</param>
     public static SyncRecord AtPromotion(string self, SyncRecord? record, ulong identity, ulong number) => new(
         (record?.Serial ?? 0) + 1, identity, self, record?.Voters ?? [], Needed: 1,
         new WalPosition((record?.Reached.Timeline ?? 0) + 1, number));
 
-    /// <summary>A replica may tell its primary what it has received.</summary>
-    /// <param name="record">What is committed.</param>
-    /// <param name="self">The replica.</param>
-    /// <param name="isComplete">It has every row that it ever acknowledged.</param>
-    /// <param name="silentUnder">Serial of the record under which it said that it is silent: under that one it stays so,
-    /// since the primary may be about to do without it. Null where it never said so.</param>
+    /// <summary>True if a replica may send semi-sync acknowledgments.</summary>
+    /// <param name="record">The committed sync record.</param>
+    /// <param name="self">The replica's node name.</param>
+    /// <param name="isComplete">True if the replica has every row that it ever acknowledged.</param>
+    /// <param name="silentUnder">The serial of the record under which the replica reported that it does not
+    /// acknowledge; null if there is no such report. It must not resume under that record, because the primary may be
+    /// about to remove it from the voters.</param>
     public static bool MayAcknowledge(SyncRecord record, string self, bool isComplete, long? silentUnder) =>
         isComplete && record.Voters.Contains(self) && (silentUnder is not { } serial || record.Serial > serial);
 
-    /// <summary>A server's data is the beginning of what the primary of this record has: it ends where, or before, that
-    /// one was promoted, or was its replica already. False where that cannot be known from here.</summary>
+    /// <summary>True if a server's data is known to be a prefix of the current primary's history: the server already
+    /// replicated from that primary, or its data ends at or before the point of promotion. False if this cannot be
+    /// determined from the positions.</summary>
     public static bool IsBeginning(SyncRecord record, WalPosition own) => own.Timeline == record.Reached.Timeline
         || (own.Timeline == record.Reached.Timeline - 1 && own.Lsn <= record.Reached.Lsn);
 

@@ -1,9 +1,11 @@
 namespace Ha.Mariadb;
 
-/// <summary>Commits of MariaDB that wait for a replica hold a lock which a copy needs, and without the copy there may
-/// never be a replica. Where there are replicas nobody waits for long.</summary>
-/// <remarks>One connection waits for a whole group of commits, and when it is killed the others are acknowledged, also
-/// those that join its group later. So no write may begin meanwhile, and those who wait are the last to go.</remarks>
+/// <summary>Resolves a deadlock during a MariaDB backup: commits that wait for a replica hold a lock that the backup
+/// needs, and there may be no replica until the backup finishes. The deadlock cannot occur while a replica is
+/// connected.</summary>
+/// <remarks>One connection waits on behalf of a whole commit group. Killing it makes the other commits of the group
+/// report success, including those that join later. New writes are therefore blocked first, and the waiting connections
+/// are killed last.</remarks>
 internal sealed class WaitingCommits(MariadbScene scene)
 {
     private const string Threads = "select id from information_schema.processlist where";
@@ -12,7 +14,8 @@ internal sealed class WaitingCommits(MariadbScene scene)
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_lookInterval = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Ends them where there are some. All clients are sent away, and none hears of a commit.</summary>
+    /// <summary>Ends any commits that have waited for a replica for two seconds. All clients are disconnected, so none
+    /// of them sees such a commit succeed.</summary>
     public async Task Free(CancellationToken cancel)
     {
         if (await scene.Texts($"{Threads} {Waits} and time >= 2", cancel).ConfigureAwait(false) is not [_, ..])
@@ -24,7 +27,7 @@ internal sealed class WaitingCommits(MariadbScene scene)
         var locking = side.Do("flush tables with read lock", s_timeout * 2, CancellationToken.None);
         try
         {
-            // While it waits for its lock, writes wait behind it.
+            // Wait until the FLUSH statement is queued for its lock. From then on, new writes queue behind it.
             while (!locking.IsCompleted && await scene.Texts(
                 $"{Threads} id = {side.Id} and state = 'Waiting for backup lock'", cancel).ConfigureAwait(false) is not [_])
             {
@@ -44,7 +47,7 @@ internal sealed class WaitingCommits(MariadbScene scene)
         }
     }
 
-    // Not to be left half done.
+    // Takes no cancellation token: stopping halfway could let a client see a commit succeed that no replica has.
     private async Task<bool> SendAway()
     {
         scene.Log("sends away clients whose commits no replica can have yet: the first copy could not be made otherwise");

@@ -7,7 +7,8 @@ using Ha.Vrrp.Cluster;
 
 namespace Ha.Node;
 
-/// <summary>The agents of class ha: the one place that names them.</summary>
+/// <summary>Registry of the built-in resource agents (class <c>ha</c>). This is the only place that lists
+/// them.</summary>
 internal static class BuiltInAgents
 {
     private static readonly BuiltInAgent[] s_all =
@@ -24,6 +25,6 @@ internal static class BuiltInAgents
     /// <summary>The agents, including one that a test has added.</summary>
     public static AgentCatalog Catalog => new(s_trial.Value is { } trial ? [.. s_all, trial] : s_all);
 
-    /// <summary>Adds one for all that its caller calls from now on: how a test has an agent of its own.</summary>
+    /// <summary>Registers an extra agent for the current async flow only. Used by tests.</summary>
     internal static void Try(BuiltInAgent trial) => s_trial.Value = trial;
 }

@@ -3,29 +3,30 @@ using System.Runtime.InteropServices;
 
 namespace Ha.Planner;
 
-/// <summary>Room for one plan. A program that plans once and ends has nothing to collect, and it is the first to touch
-/// each of its pages: in small ones, the faults are a third of its time.</summary>
+/// <summary>Speeds up a single ha-plan run by suspending garbage collection and requesting transparent huge pages. The
+/// process exits after one plan, so collection is wasted work, and faults on small pages would take a third of its
+/// time.</summary>
 internal static partial class HeapRoom
 {
     private const int HugePages = 14; // MADV_HUGEPAGE of Linux
     private const long HugePageBytes = 2 * 1024 * 1024;
     private const int StepBytes = 8 * 1024 * 1024;
 
-    // What a file leaves behind while it is read and planned, for each of its bytes; and at least what the first start
-    // of a thousand resources does, whose file is small.
+    // The memory allocated for each input byte while reading and planning. The minimum covers the first start of a
+    // thousand resources, whose input file is small.
     private const int BytesForEachByte = 8;
     private const long LeastBytes = 96 * 1024 * 1024;
     private const long MostBytes = 400 * 1024 * 1024;
 
-    // Of what the host, or the group that we are in, has at all.
+    // Reserve at most a quarter of the memory of the host or cgroup.
     private const int PartOfMemory = 4;
 
-    // Of these for large objects: tables that grow.
+    // The part of the reservation for the large object heap, where growing tables end up.
     private const long LargeObjectBytes = 24 * 1024 * 1024;
 
-    /// <summary>Asks for it. Nothing is lost where it is not to be had: then it is collected, and in small pages.
-    /// </summary>
-    /// <param name="fileBytes">How large the file is that will be read.</param>
+    /// <summary>Starts a no-GC region sized for the input and requests huge pages for it. On failure, the process runs
+    /// with normal garbage collection and page size.</summary>
+    /// <param name="fileBytes">The size of the input file.</param>
     public static unsafe void Take(long fileBytes)
     {
         var most = Math.Min(MostBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / PartOfMemory);
@@ -35,8 +36,8 @@ internal static partial class HeapRoom
             return;
         }
 
-        // The heap is one stretch of addresses, and what it gives next is near to what it gave now, on either side:
-        // below as far as it reaches.
+        // The GC heap is one contiguous address range, and later allocations lie near this object on either side.
+        // Advise the range above it, then step downward until madvise fails.
         var first = new object();
         var middle = *(long*)Unsafe.AsPointer(ref first) & ~(HugePageBytes - 1);
         _ = madvise((nint)middle, (nuint)room, HugePages);

@@ -7,8 +7,8 @@ using Ha.Policy.Scheduling.CrmSimulate;
 
 namespace Ha.Planner;
 
-/// <summary>What `ha simulate -S` says of a CIB in Pacemaker's XML, from a program without a runtime to be started:
-/// for scripts that plan often, and for clusters that are large.</summary>
+/// <summary>The ha-plan program: prints the same result as <c>ha simulate -S</c> for a Pacemaker CIB XML file. It is
+/// compiled to native code and starts quickly, for scripts that plan often and for large clusters.</summary>
 internal static class PlanCommand
 {
     private const int Ok = 0;
@@ -115,7 +115,7 @@ internal static class PlanCommand
         return Ok;
     }
 
-    /// <summary>A writer of UTF-8 in large pieces.</summary>
+    /// <summary>Returns a UTF-8 writer with a large buffer and no byte order mark.</summary>
     public static StreamWriter Writer(Stream to) => new(to, new UTF8Encoding(false), FileBufferBytes);
 
     private static bool TryOptions(string[] args, out Dictionary<string, string> options, out string mistake)

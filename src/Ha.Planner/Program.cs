@@ -1,6 +1,6 @@
 using Ha.Planner;
 
-// Not the console's own writers: they would first look for its encoding.
+// Avoid Console.Out and Console.Error, which spend startup time detecting the console encoding.
 using var output = PlanCommand.Writer(Console.OpenStandardOutput());
 using var error = PlanCommand.Writer(Console.OpenStandardError());
 return PlanCommand.Run(args, output, error);

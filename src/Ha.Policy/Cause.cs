@@ -2,223 +2,226 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Policy;
 
-/// <summary>Why something is as it is: the codes of `ha why`. One code for each cause, the same in text, JSON, events
-/// and metrics.</summary>
+/// <summary>The reason codes that <c>ha why</c> reports. Each cause has one code, which is the same in text, JSON,
+/// events and metrics.</summary>
 public static class Cause
 {
-    /// <summary>Somebody wants it stopped.</summary>
+    /// <summary>The resource's target-role is Stopped.</summary>
     public const string TargetStopped = "target-stopped";
 
-    /// <summary>It left the configuration.</summary>
+    /// <summary>The resource was removed from the configuration.</summary>
     public const string Removed = "removed";
 
-    /// <summary>The cluster option stop-all-resources.</summary>
+    /// <summary>The cluster option stop-all-resources is set.</summary>
     public const string StopAll = "disabled-by-stop-all";
 
-    /// <summary>is-managed is false.</summary>
+    /// <summary>The resource's is-managed meta attribute is false.</summary>
     public const string Unmanaged = "unmanaged";
 
-    /// <summary>The whole cluster is in maintenance.</summary>
+    /// <summary>The whole cluster is in maintenance mode.</summary>
     public const string MaintenanceCluster = "maintenance-cluster";
 
-    /// <summary>The node is in maintenance.</summary>
+    /// <summary>The node is in maintenance mode.</summary>
     public const string MaintenanceNode = "maintenance-node";
 
-    /// <summary>The resource is in maintenance.</summary>
+    /// <summary>The resource is in maintenance mode.</summary>
     public const string MaintenanceResource = "maintenance-resource";
 
-    /// <summary>The node is not there.</summary>
+    /// <summary>The node is offline.</summary>
     public const string NodeOffline = "node-offline";
 
-    /// <summary>The node's state is unknown; it must be fenced.</summary>
+    /// <summary>The node's state is unknown, so the node must be fenced.</summary>
     public const string NodeUnclean = "node-unclean";
 
     /// <summary>The node has not joined yet.</summary>
     public const string NodePending = "node-pending";
 
-    /// <summary>Somebody drained the node.</summary>
+    /// <summary>The node is drained (Pacemaker's standby).</summary>
     public const string NodeDrained = "node-drained";
 
-    /// <summary>The node is stopping.</summary>
+    /// <summary>The node is shutting down.</summary>
     public const string NodeShuttingDown = "node-shutting-down";
 
-    /// <summary>No quorum, and the policy is to stop.</summary>
+    /// <summary>The partition has no quorum, and no-quorum-policy is stop.</summary>
     public const string NoQuorumStop = "no-quorum-stop";
 
-    /// <summary>No quorum, and the policy is to freeze.</summary>
+    /// <summary>The partition has no quorum, and no-quorum-policy is freeze.</summary>
     public const string NoQuorumFreeze = "no-quorum-freeze";
 
-    /// <summary>No quorum, and the policy is to demote.</summary>
+    /// <summary>The partition has no quorum, and no-quorum-policy is demote.</summary>
     public const string NoQuorumDemote = "no-quorum-demote";
 
-    /// <summary>A location constraint.</summary>
+    /// <summary>A location constraint applies.</summary>
     public const string Location = "location";
 
-    /// <summary>The cluster is opt-in, and no constraint names the node.</summary>
+    /// <summary>The cluster is opt-in (symmetric-cluster is false), and no location constraint allows the
+    /// node.</summary>
     public const string OptIn = "opt-in-no-rule";
 
-    /// <summary>It would rather stay.</summary>
+    /// <summary>Stickiness favors the node where the resource is running.</summary>
     public const string Stickiness = "stickiness";
 
-    /// <summary>Another node has the higher score.</summary>
+    /// <summary>Another node has a higher score.</summary>
     public const string Better = "better-elsewhere";
 
-    /// <summary>A one-time move.</summary>
+    /// <summary>A one-time move of the resource was requested.</summary>
     public const string Move = "move-requested";
 
-    /// <summary>It goes where another resource is.</summary>
+    /// <summary>The resource is colocated with another resource.</summary>
     public const string ColocationWith = "colocation-with";
 
-    /// <summary>It goes where another resource is not.</summary>
+    /// <summary>A negative colocation keeps the resource away from another resource.</summary>
     public const string AntiColocation = "anti-colocation";
 
-    /// <summary>The group's member before it is not there.</summary>
+    /// <summary>The placement depends on the previous member of the resource's group.</summary>
     public const string GroupPredecessor = "group-predecessor";
 
-    /// <summary>Equal scores: fewer resources, then the present node, then the name.</summary>
+    /// <summary>The scores are equal. The tie is broken by fewest assigned resources, then by the current node, then by
+    /// node name.</summary>
     public const string TieBroken = "tie-broken";
 
-    /// <summary>Another action comes first.</summary>
+    /// <summary>The action is ordered after another action.</summary>
     public const string WaitsFor = "waits-for";
 
-    /// <summary>What comes first cannot start.</summary>
+    /// <summary>The resource is ordered after a resource that cannot start.</summary>
     public const string PartnerCannotStart = "partner-cannot-start";
 
     /// <summary>A node must be fenced first.</summary>
     public const string WaitsForFencing = "waits-for-fencing";
 
-    /// <summary>Its state must be looked at first.</summary>
+    /// <summary>The resource must be probed first.</summary>
     public const string WaitsForProbe = "waits-for-probe";
 
-    /// <summary>Its start failed here.</summary>
+    /// <summary>The resource failed to start on this node.</summary>
     public const string StartFailed = "start-failed-here";
 
-    /// <summary>It failed too often here.</summary>
+    /// <summary>The fail count on this node has reached migration-threshold.</summary>
     public const string ThresholdReached = "threshold-reached";
 
-    /// <summary>Its stop failed, and the node cannot be fenced.</summary>
+    /// <summary>The resource failed to stop, and the node cannot be fenced.</summary>
     public const string StopFailedBlocked = "stop-failed-blocked";
 
-    /// <summary>Its monitor failed.</summary>
+    /// <summary>The resource's monitor failed.</summary>
     public const string MonitorFailed = "monitor-failed";
 
-    /// <summary>An operation took too long.</summary>
+    /// <summary>An operation timed out.</summary>
     public const string OperationTimeout = "op-timeout";
 
-    /// <summary>on-fail of an operation says block.</summary>
+    /// <summary>An operation with on-fail=block failed.</summary>
     public const string OnFailBlock = "on-fail-block";
 
-    /// <summary>on-fail of an operation says stop.</summary>
+    /// <summary>An operation with on-fail=stop failed.</summary>
     public const string OnFailStop = "on-fail-stop";
 
-    /// <summary>on-fail of an operation says standby.</summary>
+    /// <summary>An operation with on-fail=standby failed.</summary>
     public const string OnFailStandby = "on-fail-standby";
 
-    /// <summary>It runs on several nodes.</summary>
+    /// <summary>The resource is active on more than one node.</summary>
     public const string ActiveOnSeveral = "active-on-several-nodes";
 
-    /// <summary>The agent is not installed there.</summary>
+    /// <summary>The resource agent is not installed on the node.</summary>
     public const string AgentMissing = "agent-missing";
 
-    /// <summary>The host lacks what a parameter names: an interface, a network, a secret.</summary>
+    /// <summary>The host lacks a network interface, network or secret that a parameter refers to.</summary>
     public const string HostUnfit = "host-unfit";
 
     /// <summary>A program that the agent needs is missing (exit code 5).</summary>
     public const string BinaryMissing = "binary-missing";
 
-    /// <summary>The agent lacks a permission (exit code 4).</summary>
+    /// <summary>The agent has insufficient permissions (exit code 4).</summary>
     public const string NotPermitted = "not-permitted";
 
-    /// <summary>The parameters make no sense to the agent (exit codes 2 and 6).</summary>
+    /// <summary>The agent rejected the parameters as invalid (exit codes 2 and 6).</summary>
     public const string BadConfiguration = "bad-config";
 
-    /// <summary>The agent lacks the action (exit code 3).</summary>
+    /// <summary>The agent does not implement the action (exit code 3).</summary>
     public const string ActionMissing = "action-missing";
 
-    /// <summary>No fencing device can reach the node.</summary>
+    /// <summary>No fence device can fence the node.</summary>
     public const string NoFencingDevice = "no-fencing-device";
 
-    /// <summary>The node's health says so.</summary>
+    /// <summary>The node's health attributes lower its score or ban it.</summary>
     public const string NodeUnhealthy = "node-unhealthy";
 
-    /// <summary>It is kept for the node that was shut down.</summary>
+    /// <summary>The resource is locked to a node that was shut down (shutdown-lock).</summary>
     public const string ShutdownLock = "shutdown-lock";
 
-    /// <summary>The ticket that it needs is not here.</summary>
+    /// <summary>A ticket that the resource requires is not granted to this cluster.</summary>
     public const string TicketLost = "ticket-lost";
 
-    /// <summary>The node has no room for it.</summary>
+    /// <summary>The node has too little free capacity for the resource's utilization.</summary>
     public const string UtilizationLacking = "utilization-lacking";
 
-    /// <summary>There are as many instances as there shall be.</summary>
+    /// <summary>The clone already has clone-max instances.</summary>
     public const string CloneMax = "clone-max";
 
-    /// <summary>The node has as many instances as it may have.</summary>
+    /// <summary>The node already has clone-node-max instances of the clone.</summary>
     public const string CloneNodeMax = "clone-node-max";
 
-    /// <summary>As many instances are promoted as there shall be.</summary>
+    /// <summary>The clone already has promoted-max promoted instances.</summary>
     public const string PromotedMax = "promoted-max";
 
-    /// <summary>The agent has set no promotion score there.</summary>
+    /// <summary>The agent has set no promotion score on the node.</summary>
     public const string NoPromotionScore = "no-promotion-score";
 
-    /// <summary>The promotion score there is below zero.</summary>
+    /// <summary>The promotion score on the node is negative.</summary>
     public const string PromotionScoreNegative = "promotion-score-negative";
 
-    /// <summary>A part of the promotion score.</summary>
+    /// <summary>A contribution to the promotion score.</summary>
     public const string PromotionScore = "promotion-score";
 
-    /// <summary>Somebody wants it not promoted.</summary>
+    /// <summary>The resource's target-role is Unpromoted.</summary>
     public const string TargetUnpromoted = "target-unpromoted";
 
-    /// <summary>What goes with it would rather be (or not be) there.</summary>
+    /// <summary>The node preferences of a resource that is colocated with this one affect the score.</summary>
     public const string DependentWishes = "dependent-wishes";
 
-    /// <summary>Both must not happen at once.</summary>
+    /// <summary>The action is serialized with another action: the two must not run at the same time.</summary>
     public const string Serialized = "serialized";
 
-    /// <summary>A failure was old enough to be forgotten.</summary>
+    /// <summary>A failure expired because it is older than failure-timeout.</summary>
     public const string FailureExpired = "failure-expired";
 
-    /// <summary>A constraint lets it be looked for, and run, on other nodes alone.</summary>
+    /// <summary>A constraint with resource-discovery=exclusive limits the resource and its probes to other
+    /// nodes.</summary>
     public const string DiscoveryExclusive = "discovery-exclusive";
 
-    /// <summary>It runs in, or through, something that is not there.</summary>
+    /// <summary>The container or remote connection that the resource needs is not available.</summary>
     public const string ContainerMissing = "container-missing";
 
-    /// <summary>It runs inside of a container, and so where that is.</summary>
+    /// <summary>The resource runs inside a container, so it is placed with that container.</summary>
     public const string InContainer = "in-container";
 
-    /// <summary>A remote or guest node cannot run it.</summary>
+    /// <summary>The resource cannot run on a remote or guest node.</summary>
     public const string NotOnRemote = "not-on-remote";
 
-    /// <summary>No instance goes where the whole's score is below zero.</summary>
+    /// <summary>The clone's own score on the node is negative, so no instance is placed there.</summary>
     public const string BelowZero = "below-zero";
 
-    /// <summary>The node's own score, for every resource.</summary>
+    /// <summary>The node's base score, which applies to every resource.</summary>
     public const string NodeScore = "node-score";
 
-    /// <summary>on-fail of an operation says ban (Pacemaker's word is migrate).</summary>
+    /// <summary>An operation with on-fail=ban (Pacemaker: migrate) failed.</summary>
     public const string OnFailBan = "on-fail-ban";
 
-    /// <summary>An operation is running.</summary>
+    /// <summary>An operation is in progress.</summary>
     public const string Running = "running-now";
 
-    /// <summary>This version cannot do it yet.</summary>
+    /// <summary>This version does not support the feature.</summary>
     public const string NotSupported = "not-supported-yet";
 
-    /// <summary>Its parameters changed.</summary>
+    /// <summary>The resource's parameters changed.</summary>
     public const string ParametersChanged = "parameters-changed";
 
-    /// <summary>Nothing stands in the way.</summary>
+    /// <summary>No cause to report.</summary>
     public const string None = "";
 }
 
-/// <summary>One part of a resource's score on a node, or a cause that fixes it.</summary>
+/// <summary>One contribution to a resource's score on a node, or a cause that determines the score.</summary>
 /// <param name="ResourceId">The resource.</param>
-/// <param name="Node">The node; empty for all.</param>
-/// <param name="Code">One of <see cref="Cause"/>.</param>
-/// <param name="Score">What it adds.</param>
-/// <param name="Text">In words.</param>
-/// <param name="Origin">Where it was written.</param>
+/// <param name="Node">The node; empty for all nodes.</param>
+/// <param name="Code">A <see cref="Cause"/> code.</param>
+/// <param name="Score">The amount added to the score.</param>
+/// <param name="Text">A human-readable explanation.</param>
+/// <param name="Origin">The place in the configuration that causes it.</param>
 public sealed record Reason(string ResourceId, string Node, string Code, Score Score, string Text, Origin Origin);

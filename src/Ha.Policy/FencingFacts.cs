@@ -6,24 +6,25 @@ using Ha.Policy.Scheduling.Placement;
 
 namespace Ha.Policy;
 
-/// <summary>What the rules of the configuration say of fencing, beside who is fenced: which nodes may use a device, and
-/// who waits in a race. Pure.</summary>
+/// <summary>Pure queries about fencing that follow from the CIB: which fence devices a node may use, and how long to
+/// delay a fencing request.</summary>
 public static class FencingFacts
 {
-    /// <summary>Seconds in which a program that has joined gives its account.</summary>
+    /// <summary>Seconds that a daemon that has just joined is given to report its state.</summary>
     private const long ReportSeconds = 5;
 
-    /// <summary>How long to wait for the account of a target that has joined since its fencing was asked for: a new
-    /// program there means that what was feared is over, and the request with it.</summary>
-    /// <returns>Null when there is nothing to wait for.</returns>
+    /// <summary>Returns how long to wait for the state report of a fencing target whose daemon joined after the fencing
+    /// was requested. A report from a new incarnation makes the node's state known again, so the request is no longer
+    /// needed.</summary>
+    /// <returns>Null if there is nothing to wait for.</returns>
     public static TimeSpan? ReportDueIn(Cib cib, FencingRecord record, long now) =>
         cib.Status.Find(record.Target) is { IsMember: true, IsProcessUp: false } state
         && record.RequestedAt < state.ProcessSince
         && now - state.ProcessSince is >= 0 and < ReportSeconds and var waited
             ? TimeSpan.FromSeconds(ReportSeconds - waited) : null;
 
-    /// <summary>The fencing devices that a node may not use: any node may use any device, unless a location constraint
-    /// keeps it from there. Source: Pacemaker Explained, "Fencing Resources".</summary>
+    /// <summary>Returns the fence devices that a node may not use. Any node may use any device unless a location
+    /// constraint bans the device from that node. Source: Pacemaker Explained, "Fencing Resources".</summary>
     public static ValueList<string> Forbidden(Cib cib, string node, long now)
     {
         var configuration = cib.Configuration;
@@ -33,7 +34,8 @@ public static class FencingFacts
             return [];
         }
 
-        // Of all that runs nothing matters here.
+        // Only fence devices and location constraints matter here, so drop the other resources and the operation
+        // history.
         var run = Scheduler.View(
             cib with
             {
@@ -63,12 +65,13 @@ public static class FencingFacts
             .ToValueList();
     }
 
-    /// <summary>How long the fencing of a node is put off since it has more to lose than the others
-    /// (priority-fencing-delay): zero for those that have less, null where nothing tells the nodes apart.</summary>
-    /// <param name="cib">What was known last.</param>
-    /// <param name="present">The nodes that are seen.</param>
-    /// <param name="target">Who is to be fenced.</param>
-    /// <param name="now">Seconds since 1970.</param>
+    /// <summary>Returns the priority-fencing-delay for a target: the delay if the target runs the resources with the
+    /// highest total priority, otherwise zero. Returns null if the option is off or all nodes have the same
+    /// priority.</summary>
+    /// <param name="cib">The last known CIB.</param>
+    /// <param name="present">The nodes that are currently reachable.</param>
+    /// <param name="target">The node to fence.</param>
+    /// <param name="now">Unix time in seconds.</param>
     public static TimeSpan? PriorityDelay(Cib cib, ValueList<string> present, string target, long now)
     {
         if (cib.Configuration.Property("priority-fencing-delay") is null or "0")

@@ -5,17 +5,18 @@ using Ha.Policy.Scheduling.Placement;
 
 namespace Ha.Policy;
 
-/// <summary>A node that a location constraint keeps a resource from.</summary>
-/// <param name="Constraint">Its id.</param>
+/// <summary>A ban of a resource from a node by a location constraint.</summary>
+/// <param name="Constraint">The constraint's ID.</param>
 /// <param name="Resource">The resource.</param>
 /// <param name="Node">The node.</param>
-/// <param name="IsOfPromotion">It may run there, and not be promoted.</param>
+/// <param name="IsOfPromotion">True if only the promoted role is banned, so the resource may still run on the
+/// node.</param>
 public sealed record LocationBan(string Constraint, string Resource, string Node, bool IsOfPromotion);
 
-/// <summary>What location constraints say now. Pure.</summary>
+/// <summary>Pure queries about the current effect of location constraints.</summary>
 public static class LocationFacts
 {
-    /// <summary>All bans, in the order of the constraints.</summary>
+    /// <summary>Returns all bans (scores of -INFINITY), in constraint order.</summary>
     public static ValueList<LocationBan> Bans(Cib cib, long now)
     {
         if (!cib.Configuration.Constraints.Any(constraint => constraint is LocationConstraint))

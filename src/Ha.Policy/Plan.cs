@@ -2,154 +2,161 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Policy;
 
-/// <summary>What is to be done and why, and why what is not to be done is not.</summary>
+/// <summary>The scheduler's result for a running cluster: the transition graph, and the explanation for each resource
+/// and node.</summary>
 public sealed record Plan
 {
-    /// <summary>What is to be done.</summary>
+    /// <summary>The actions to run.</summary>
     public required TransitionGraph Graph { get; init; }
 
-    /// <summary>Where each resource shall be, and why.</summary>
+    /// <summary>The placement of each resource, with the reasons.</summary>
     public required ValueList<ResourcePlan> Resources { get; init; }
 
-    /// <summary>The nodes as they are.</summary>
+    /// <summary>The current state of each node.</summary>
     public required ValueList<NodePlan> Nodes { get; init; }
 
-    /// <summary>True when nothing is left to do.</summary>
+    /// <summary>True if nothing is left to do.</summary>
     public bool IsSettled => Graph.IsSettled;
 }
 
-/// <summary>A node as the policy engine sees it.</summary>
+/// <summary>A node's state as the scheduler determined it.</summary>
 public sealed record NodePlan
 {
-    /// <summary>The node.</summary>
+    /// <summary>The node's name.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Joined, and its program answers.</summary>
+    /// <summary>True if the node has joined and its daemon is responding.</summary>
     public bool IsOnline { get; init; }
 
-    /// <summary>In the membership, but not joined yet.</summary>
+    /// <summary>True if the node is in the membership but has not joined yet.</summary>
     public bool IsPending { get; init; }
 
-    /// <summary>Its state is unknown.</summary>
+    /// <summary>True if the node's state is unknown.</summary>
     public bool IsUnclean { get; init; }
 
-    /// <summary>Drained.</summary>
+    /// <summary>True if the node is drained (Pacemaker's standby).</summary>
     public bool IsStandby { get; init; }
 
-    /// <summary>Hands off.</summary>
+    /// <summary>True if the node is in maintenance mode.</summary>
     public bool IsMaintenance { get; init; }
 
-    /// <summary>Stopping.</summary>
+    /// <summary>True if the node is shutting down.</summary>
     public bool IsShuttingDown { get; init; }
 
-    /// <summary>It will be fenced.</summary>
+    /// <summary>True if the plan fences the node.</summary>
     public bool IsToBeFenced { get; init; }
 
-    /// <summary>Why, where it is not simply online.</summary>
+    /// <summary>The <see cref="Cause"/> code for the node's state; empty if the node is simply online.</summary>
     public string Code { get; init; } = Cause.None;
 
-    /// <summary>The same in words.</summary>
+    /// <summary>A human-readable explanation of <see cref="Code"/>.</summary>
     public string Reason { get; init; } = "";
 }
 
-/// <summary>A primitive as it is, as it shall be, and why.</summary>
+/// <summary>A primitive's current state, its planned state, and the reasons.</summary>
 public sealed record ResourcePlan
 {
-    /// <summary>The primitive.</summary>
+    /// <summary>The primitive's ID.</summary>
     public required string Id { get; init; }
 
-    /// <summary>It may be active on several nodes: instances of a clone stand together under the id of their element.
-    /// </summary>
+    /// <summary>True if this entry combines all instances of a cloned primitive under the primitive's configured ID, so
+    /// it may be active on several nodes.</summary>
     public bool IsCloned { get; init; }
 
-    /// <summary>The instances one by one, of a clone; empty for others, and where nobody wants reasons.</summary>
+    /// <summary>The individual instances of a clone. Empty for other resources, and if reasons were not
+    /// requested.</summary>
     public ValueList<ResourcePlan> Instances { get; init; }
 
-    /// <summary>Where it is active now.</summary>
+    /// <summary>The nodes where the resource is currently active.</summary>
     public ValueList<string> ActiveOn { get; init; }
 
-    /// <summary>Where it is promoted now.</summary>
+    /// <summary>The nodes where the resource is currently promoted.</summary>
     public ValueList<string> PromotedOn { get; init; }
 
-    /// <summary>Where it is active and failed.</summary>
+    /// <summary>The nodes where the resource is active and has failed.</summary>
     public ValueList<string> FailedOn { get; init; }
 
-    /// <summary>Where it shall be, or the first of several such places; null for nowhere.</summary>
+    /// <summary>The node that the resource is assigned to (the first, if there are several); null if it is
+    /// unassigned.</summary>
     public string? AssignedTo { get; init; }
 
-    /// <summary>All nodes where it shall be.</summary>
+    /// <summary>All nodes that the resource is assigned to.</summary>
     public ValueList<string> Targets { get; init; }
 
-    /// <summary>We may act on it.</summary>
+    /// <summary>True if the cluster may act on the resource.</summary>
     public bool IsManaged { get; init; } = true;
 
-    /// <summary>We cannot act on it until a person helps.</summary>
+    /// <summary>True if the cluster cannot act on the resource until an administrator intervenes.</summary>
     public bool IsBlocked { get; init; }
 
-    /// <summary>True when it is wanted to run.</summary>
+    /// <summary>True if the resource is configured to run.</summary>
     public bool IsWanted { get; init; } = true;
 
-    /// <summary>The group, clone or bundle that it is part of, the outermost one; empty for none.</summary>
+    /// <summary>The outermost group, clone or bundle that contains the resource; empty if there is none.</summary>
     public string Collective { get; init; } = "";
 
-    /// <summary>Its role now: Stopped, Started, Unpromoted, Promoted; empty where that is not told.</summary>
+    /// <summary>The current role: Stopped, Started, Unpromoted or Promoted. Empty if not reported, as in the combined
+    /// entry of a clone.</summary>
     public string Role { get; init; } = "";
 
-    /// <summary>The role that it shall have; empty where that is not told.</summary>
+    /// <summary>The planned role; empty if not reported.</summary>
     public string NextRole { get; init; } = "";
 
-    /// <summary>Operation that is running or committed to run, such as "start on n2"; empty for none.</summary>
+    /// <summary>The operation that is running or has a committed intent, such as "start on n2"; empty if there is
+    /// none.</summary>
     public string InFlight { get; init; } = "";
 
     /// <summary>Final scores, by node.</summary>
     public ValueMap<Score> Scores { get; init; }
 
-    /// <summary>All parts of the scores and all causes, the ones that weigh most first.</summary>
+    /// <summary>All score contributions and causes, the most significant first.</summary>
     public ValueList<Reason> Reasons { get; init; }
 
-    /// <summary>What speaks for and against its promotion.</summary>
+    /// <summary>The reasons for and against promoting the resource.</summary>
     public ValueList<Reason> PromotionReasons { get; init; }
 
-    /// <summary>How much it is worth as a promoted one; null where it cannot be promoted.</summary>
+    /// <summary>The promotion score; null if the resource cannot be promoted.</summary>
     public Score? PromotionScore { get; init; }
 
-    /// <summary>What is to be done with it, and what that waits for.</summary>
+    /// <summary>The actions planned for the resource, and what each one waits for.</summary>
     public ValueList<StepPlan> Steps { get; init; }
 
-    /// <summary>The first cause of its not running as wanted; empty when it does.</summary>
+    /// <summary>The main <see cref="Cause"/> code for why the resource is not running as configured; empty if it
+    /// is.</summary>
     public string Code { get; init; } = Cause.None;
 
-    /// <summary>The same in words.</summary>
+    /// <summary>A human-readable explanation of <see cref="Code"/>.</summary>
     public string Text { get; init; } = "";
 
-    /// <summary>Where that was written.</summary>
+    /// <summary>The place in the configuration that causes <see cref="Code"/>.</summary>
     public Origin Origin { get; init; }
 }
 
-/// <summary>One action on a resource: why it is there, and what it waits for.</summary>
+/// <summary>One planned action on a resource, with the reason for it and what it waits for.</summary>
 public sealed record StepPlan
 {
-    /// <summary>start, stop, promote, demote, monitor, ...</summary>
+    /// <summary>The action's name, such as start, stop, promote, demote or monitor.</summary>
     public required string Task { get; init; }
 
-    /// <summary>Where it is done.</summary>
+    /// <summary>The node that runs the action.</summary>
     public required string Node { get; init; }
 
-    /// <summary>Zero for an operation that does not recur.</summary>
+    /// <summary>The interval of a recurring operation; otherwise zero.</summary>
     public TimeSpan Interval { get; init; }
 
-    /// <summary>It can be done; else what stands in its way is the first of what it waits for.</summary>
+    /// <summary>True if the action is runnable. If false, the first item of <see cref="WaitsFor"/> is what blocks
+    /// it.</summary>
     public bool CanRun { get; init; } = true;
 
-    /// <summary>Why it is to be done.</summary>
+    /// <summary>The reason for the action.</summary>
     public required WaitPlan Why { get; init; }
 
-    /// <summary>What it waits for.</summary>
+    /// <summary>What the action waits for.</summary>
     public ValueList<WaitPlan> WaitsFor { get; init; }
 }
 
-/// <summary>A cause, in words.</summary>
-/// <param name="Code">One of <see cref="Cause"/>; empty where nothing is remarkable.</param>
-/// <param name="Text">In words.</param>
-/// <param name="Origin">Where it was written.</param>
+/// <summary>A cause code with its explanation: why an action is planned, or what it waits for.</summary>
+/// <param name="Code">A <see cref="Cause"/> code; empty if there is nothing notable.</param>
+/// <param name="Text">A human-readable explanation.</param>
+/// <param name="Origin">The place in the configuration that causes it.</param>
 public sealed record WaitPlan(string Code, string Text, Origin Origin);

@@ -2,10 +2,10 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Policy;
 
-/// <summary>What holds for every plan, whatever the cluster: read off the plan alone.</summary>
+/// <summary>Checks the invariants that every plan must satisfy, using only the plan itself.</summary>
 public static class PlanChecks
 {
-    /// <summary>What is wrong with a plan, one sentence each; empty for a sound one.</summary>
+    /// <summary>Returns one sentence for each violated invariant; empty if the plan is valid.</summary>
     public static IReadOnlyList<string> Violations(Plan plan)
     {
         var actions = plan.Graph.Actions;
@@ -55,7 +55,8 @@ public static class PlanChecks
             .Select(same => $"{same.Key.Task} of {same.Key.ResourceId} on {same.Key.Node} is planned twice"));
     }
 
-    // Nothing is started beside itself: every place where it is, or may be, is stopped or fenced first.
+    // A resource must never run twice: before a start, it must be stopped on every node where it may be active, or that
+    // node must be fenced.
     private static void CheckStart(Plan plan, GraphAction start, HashSet<int>[] before, List<string> violations)
     {
         var actions = plan.Graph.Actions;
@@ -68,10 +69,11 @@ public static class PlanChecks
             return;
         }
 
-        // A fencing device may be in use in two places; it must not wait for the fencing that it is needed for.
+        // A fence device may be active on two nodes, because its start must not wait for the fencing that needs the
+        // device.
         foreach (var node in start.Agent?.Class == "stonith" || resource.IsCloned ? [] : resource.ActiveOn)
         {
-            // The start that is under way there stands in the graph, so that others wait for it.
+            // A start that is already running on that node stays in the graph so that other actions wait for it.
             var isCleared = (start.HoldCode == Cause.Running && node == start.Node) || before[start.Id].Any(id =>
                 (actions[id] is { Kind: ActionKind.Operation, Task: "stop" }
                     && actions[id].ResourceId == start.ResourceId
@@ -124,7 +126,8 @@ public static class PlanChecks
         return false;
     }
 
-    // By action: all that ends before it can begin.
+    // Returns, for each start action, all actions that must finish before it (the transitive closure of its inputs).
+    // Other actions get an empty set.
     private static HashSet<int>[] Closure(ValueList<GraphAction> actions)
     {
         var before = new HashSet<int>[actions.Count];

@@ -8,16 +8,16 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy;
 
-/// <summary>What shall be done in a running cluster, and why: a pure function of the information base and the time. The
-/// decisions are those of <see cref="Scheduler"/>; here they are put into the words of a cluster that plans after every
-/// change, while operations are under way.</summary>
+/// <summary>The scheduler's entry point for a running cluster: a pure function from the CIB and the time to a plan.
+/// <see cref="Scheduler"/> makes the decisions. This class adapts its input and output for a cluster that replans after
+/// every change, while operations are still in progress.</summary>
 public static class PolicyEngine
 {
-    /// <summary>Plans.</summary>
-    /// <param name="cib">All that is known and wanted.</param>
-    /// <param name="now">Seconds since 1970, for failures that expire.</param>
-    /// <param name="withReasons">Tell of nodes and resources, with the parts of scores and the causes: people want
-    /// that. Without it there is the graph alone, and the resources where a move is under way.</param>
+    /// <summary>Computes a plan.</summary>
+    /// <param name="cib">The configuration and status.</param>
+    /// <param name="now">Unix time in seconds, used for example to expire failures.</param>
+    /// <param name="withReasons">True to include nodes and resources with their score contributions and causes. If
+    /// false, the plan has only the graph, plus the resources if a move is in progress.</param>
     public static Plan Plan(Cib cib, long now, bool withReasons = true)
     {
         var run = Scheduler.Run(LiveInput.Of(cib, now), now, withReasons: withReasons, isLive: true);
@@ -32,8 +32,8 @@ public static class PolicyEngine
         };
     }
 
-    /// <summary>True when the plan for one state is that for the other at the same time: nothing differs that planning
-    /// reads. What changes beside it is common: agents keep notes among the cluster's properties.</summary>
+    /// <summary>Returns true if both CIBs give the same plan at the same time, because they differ in nothing that the
+    /// scheduler reads. Such changes are common, since agents store their own data in the cluster properties.</summary>
     public static bool IsAlike(Cib one, Cib other) =>
         ReferenceEquals(one, other)
         || (one.Status with { Sequence = other.Status.Sequence } == other.Status
@@ -41,7 +41,7 @@ public static class PolicyEngine
             && one.Configuration with { Properties = other.Configuration.Properties } == other.Configuration
             && OptionsView.IsAlike(one.Configuration.Properties, other.Configuration.Properties));
 
-    // When something changes by itself.
+    // Returns the next time at which the plan can change without a CIB change; null for never.
     private static long? RecheckAt(PolicyRun run, Cib cib, long now)
     {
         var earliest = Rules.RuleOutcome.Earlier(run.RecheckAt, HoursAndDays.NextLook(cib.Configuration, now));

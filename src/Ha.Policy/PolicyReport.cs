@@ -6,31 +6,31 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy;
 
-/// <summary>What the policy engine would do with a cluster on paper, and why: for people, and for programs that
-/// explain.</summary>
+/// <summary>The actions that the scheduler would take for a given CIB, with the reasons. Used by commands that explain
+/// a plan without running it.</summary>
 public sealed record PolicyReport
 {
-    /// <summary>The nodes as they are.</summary>
+    /// <summary>The current state of each node.</summary>
     public required ValueList<NodePlan> Nodes { get; init; }
 
-    /// <summary>The primitives (instances of clones under their own numbers) as they are and shall be.</summary>
+    /// <summary>The current and planned state of each primitive. Clone instances are listed individually.</summary>
     public required ValueList<ResourcePlan> Resources { get; init; }
 
-    /// <summary>What is to be done, in the order in which it can be; then what cannot be done.</summary>
+    /// <summary>The runnable actions in execution order, followed by the unrunnable ones.</summary>
     public required ValueList<PlannedStep> Steps { get; init; }
 
-    /// <summary>Quorum, as the input says.</summary>
+    /// <summary>True if the input CIB has quorum.</summary>
     public required bool HasQuorum { get; init; }
 
-    /// <summary>Fencing is switched on.</summary>
+    /// <summary>True if fencing is enabled.</summary>
     public required bool IsFencingEnabled { get; init; }
 
-    /// <summary>Remarks on the configuration.</summary>
+    /// <summary>Warnings about the configuration.</summary>
     public ValueList<string> Warnings { get; init; }
 
-    /// <summary>Plans, and tells why. Pure.</summary>
-    /// <param name="cib">All that is known and wanted.</param>
-    /// <param name="now">Seconds since 1970.</param>
+    /// <summary>Runs the scheduler and returns its decisions with the reasons. Has no side effects.</summary>
+    /// <param name="cib">The configuration and status.</param>
+    /// <param name="now">Unix time in seconds.</param>
     public static PolicyReport Of(Cib cib, long now)
     {
         var run = Scheduler.Run(cib, now, withReasons: true);
@@ -52,31 +52,32 @@ public sealed record PolicyReport
     }
 }
 
-/// <summary>One thing that is to be done, or cannot be.</summary>
+/// <summary>One action in a <see cref="PolicyReport"/>, runnable or not.</summary>
 public sealed record PlannedStep
 {
-    /// <summary>Place in the order, from 1 on: what has the same number may go together. 0 for what cannot be done.
-    /// </summary>
+    /// <summary>The position in the execution order, starting at 1. Steps with the same number may run in parallel. 0
+    /// if the step is unrunnable.</summary>
     public required int Number { get; init; }
 
-    /// <summary>start, stop, promote, fence, monitor, ...; a fencing says reboot, off or on.</summary>
+    /// <summary>The action's name, such as start, stop, promote or monitor. For fencing it is reboot, off or
+    /// on.</summary>
     public required string Task { get; init; }
 
-    /// <summary>The resource (or instance); empty for a node's own.</summary>
+    /// <summary>The resource or instance; empty for an action on a node.</summary>
     public required string Resource { get; init; }
 
-    /// <summary>Where, or what node it is done to.</summary>
+    /// <summary>The node that runs the action or is its target.</summary>
     public required string Node { get; init; }
 
-    /// <summary>Zero for what does not recur.</summary>
+    /// <summary>The interval of a recurring operation; otherwise zero.</summary>
     public TimeSpan Interval { get; init; }
 
-    /// <summary>A node is fenced or unfenced.</summary>
+    /// <summary>True if the step fences or unfences a node.</summary>
     public bool IsFencing { get; init; }
 
-    /// <summary>What it is for.</summary>
+    /// <summary>The reason for the step.</summary>
     public required WaitPlan Why { get; init; }
 
-    /// <summary>What it waits for; of what cannot be done, what stands in its way.</summary>
+    /// <summary>What the step waits for or, if it is unrunnable, what blocks it.</summary>
     public ValueList<WaitPlan> WaitsFor { get; init; }
 }

@@ -6,15 +6,15 @@ using Ha.Policy.Scheduling.Placement;
 
 namespace Ha.Policy;
 
-/// <summary>In which order nodes would be promoted: the same on every node, since it follows from the committed state.
-/// </summary>
+/// <summary>Ranks nodes as candidates for promotion. Every node computes the same ranking, because it depends only on
+/// the committed CIB.</summary>
 public static class PromotionOrder
 {
-    /// <summary>Orders of the instances of some resources.</summary>
-    /// <param name="cib">The committed state.</param>
-    /// <param name="now">Seconds since 1970.</param>
-    /// <param name="resources">Ids of primitives inside of promotable clones.</param>
-    /// <returns>By resource the nodes that may be promoted, the best first.</returns>
+    /// <summary>Returns the promotion ranking for each of the given resources.</summary>
+    /// <param name="cib">The committed CIB.</param>
+    /// <param name="now">Unix time in seconds.</param>
+    /// <param name="resources">IDs of primitives in promotable clones.</param>
+    /// <returns>For each resource, the nodes where it may be promoted, best first.</returns>
     public static ValueMap<ValueList<string>> Of(Cib cib, long now, IReadOnlyCollection<string> resources)
     {
         var run = Scheduler.Run(LiveInput.Of(cib, now), now, withReasons: false, isLive: true);

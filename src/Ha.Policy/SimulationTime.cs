@@ -4,21 +4,22 @@ using Ha.Policy.Rules;
 
 namespace Ha.Policy;
 
-/// <summary>Points of time as people write them for a simulation.</summary>
+/// <summary>Determines the effective current time of a simulation.</summary>
 public static class SimulationTime
 {
-    /// <summary>Reads ISO 8601 (UTC unless it says otherwise) or seconds since 1970.</summary>
-    /// <param name="text">Such as 2024-02-29T10:30, 2005-020, 1714000000.</param>
-    /// <param name="now">Seconds since 1970: gives the day to a time alone.</param>
-    /// <returns>Seconds since 1970; null for anything else.</returns>
+    /// <summary>Parses an ISO 8601 time (UTC unless it has an offset) or a Unix time in seconds.</summary>
+    /// <param name="text">For example 2024-02-29T10:30, 2005-020 or 1714000000.</param>
+    /// <param name="now">Unix time in seconds; supplies the date if the text has only a time of day.</param>
+    /// <returns>Unix time in seconds; null if the text is invalid.</returns>
     public static long? Parse(string text, long now) => IsoTime.Parse(text, now, TimeSpan.Zero)?.EpochSeconds;
 
-    /// <summary>Seconds since 1970 that count as now, and where they come from.</summary>
-    /// <param name="cib">May have been recorded at some time.</param>
-    /// <param name="at">The time that somebody named; null for the file's own, or the clock.</param>
-    /// <param name="clock">Seconds since 1970.</param>
-    /// <param name="remark">Where it comes from; empty for the clock.</param>
-    /// <returns>Null when the named time is none.</returns>
+    /// <summary>Returns the Unix time to simulate: the time that the user gave, else the CIB's execution-date, else the
+    /// clock.</summary>
+    /// <param name="cib">The CIB, which may have an execution-date.</param>
+    /// <param name="at">The time that the user gave, or null.</param>
+    /// <param name="clock">The current Unix time in seconds.</param>
+    /// <param name="remark">A message that names the source of the time; empty if it is the clock.</param>
+    /// <returns>Null if <paramref name="at"/> is not a valid time.</returns>
     public static long? Of(Cib cib, string? at, long clock, out string remark)
     {
         remark = at is null ? "" : $"Setting effective cluster time: {at}";

@@ -2,116 +2,120 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Policy;
 
-/// <summary>What kind of thing an action is.</summary>
+/// <summary>The kind of an action in a transition graph.</summary>
 public enum ActionKind
 {
-    /// <summary>A call of an agent.</summary>
+    /// <summary>A call of a resource agent.</summary>
     Operation,
 
     /// <summary>Fencing of a node.</summary>
     Fence,
 
-    /// <summary>An effect on the CIB alone: forget failures, forget history, let a node go.</summary>
+    /// <summary>A bookkeeping action that calls no agent: cancel a recurring operation, clear a fail count or delete
+    /// operation history.</summary>
     Event,
 
-    /// <summary>Nothing to be done: a point that others wait for.</summary>
+    /// <summary>A pseudo-action: it does nothing and serves only as an ordering point for other actions.</summary>
     Pseudo,
 }
 
-/// <summary>One step of a transition.</summary>
+/// <summary>One action of a transition.</summary>
 public sealed record GraphAction
 {
-    /// <summary>Number in the graph, from 0 on.</summary>
+    /// <summary>The action's zero-based index in the graph.</summary>
     public required int Id { get; init; }
 
-    /// <summary>What kind of thing it is.</summary>
+    /// <summary>The kind of action.</summary>
     public required ActionKind Kind { get; init; }
 
-    /// <summary>start, stop, monitor, cancel, stonith, clear_failcount, lrm_delete, do_shutdown.</summary>
+    /// <summary>The action's name, such as start, stop, monitor, cancel, clear_failcount or lrm_delete. For fencing it
+    /// is reboot, off or on.</summary>
     public required string Task { get; init; }
 
-    /// <summary>resource_task_interval, or task-node for actions on nodes.</summary>
+    /// <summary>The action key: <c>resource_task_interval</c>, or <c>task-node</c> for an action on a node.</summary>
     public required string Key { get; init; }
 
-    /// <summary>Node that it is done on, or to; empty for none.</summary>
+    /// <summary>The node that runs the action or is its target; empty if there is none.</summary>
     public string Node { get; init; } = "";
 
-    /// <summary>Resource (instance); empty for none.</summary>
+    /// <summary>The ID of the resource or instance; empty if there is none.</summary>
     public string ResourceId { get; init; } = "";
 
-    /// <summary>The resource's agent; null for none.</summary>
+    /// <summary>The resource's agent; null if there is none.</summary>
     public AgentName? Agent { get; init; }
 
-    /// <summary>Zero for an operation that does not recur.</summary>
+    /// <summary>The interval of a recurring operation; otherwise zero.</summary>
     public TimeSpan Interval { get; init; }
 
-    /// <summary>How long it may take.</summary>
+    /// <summary>The action's timeout.</summary>
     public TimeSpan Timeout { get; init; }
 
-    /// <summary>Waiting time before a recurring operation runs first.</summary>
+    /// <summary>The delay before the first run of a recurring operation.</summary>
     public TimeSpan StartDelay { get; init; }
 
-    /// <summary>Exit code that counts as success.</summary>
+    /// <summary>The exit code that counts as success.</summary>
     public int TargetExitCode { get; init; }
 
-    /// <summary>Parameters of the agent.</summary>
+    /// <summary>The parameters passed to the agent.</summary>
     public ValueMap<string> Parameters { get; init; }
 
-    /// <summary>What the agent is told beside them.</summary>
+    /// <summary>The meta attributes passed to the agent, without their <c>CRM_meta_</c> prefix.</summary>
     public ValueMap<string> Meta { get; init; }
 
-    /// <summary>Digest of the parameters.</summary>
+    /// <summary>The digest of the parameters.</summary>
     public string Digest { get; init; } = "";
 
-    /// <summary>Higher goes first when not all can run at once.</summary>
+    /// <summary>The dispatch priority. Higher values go first if not all ready actions can run at once.</summary>
     public int Priority { get; init; }
 
-    /// <summary>Actions that must be done before.</summary>
+    /// <summary>The IDs of the actions that must finish before this one.</summary>
     public ValueList<int> Inputs { get; init; }
 
-    /// <summary>Why it must not begin yet, though nothing in the graph comes before it (such as an operation of the
-    /// resource that is under way there); empty when nothing holds it.</summary>
+    /// <summary>Why the action must not start yet even if its inputs are done, for example because another operation of
+    /// the resource is running on the node. Empty if the action is not held.</summary>
     public string Hold { get; init; } = "";
 
-    /// <summary>Cause code of that.</summary>
+    /// <summary>The <see cref="Cause"/> code for <see cref="Hold"/>.</summary>
     public string HoldCode { get; init; } = Cause.None;
 
-    /// <summary>Cause code.</summary>
+    /// <summary>The <see cref="Cause"/> code for why the action is planned.</summary>
     public string Code { get; init; } = Cause.None;
 
-    /// <summary>Why, in words.</summary>
+    /// <summary>A human-readable explanation of why the action is planned.</summary>
     public string Reason { get; init; } = "";
 }
 
-/// <summary>Actions and what each waits for: without loops, and no input that is missing.</summary>
+/// <summary>The actions of a transition and their dependencies. The graph is acyclic, and every input refers to an
+/// action in it.</summary>
 public sealed record TransitionGraph
 {
-    /// <summary>Nothing to do.</summary>
+    /// <summary>A graph with no actions.</summary>
     public static TransitionGraph Empty { get; } = new();
 
-    /// <summary>The actions; an action's number is its place.</summary>
+    /// <summary>The actions. An action's ID is its index in this list.</summary>
     public ValueList<GraphAction> Actions { get; init; }
 
-    /// <summary>How many may run at once in the cluster; 0 for as many as the graph allows.</summary>
+    /// <summary>The maximum number of concurrent actions in the cluster; 0 for no limit.</summary>
     public int BatchLimit { get; init; }
 
-    /// <summary>How many may run at once on one node; 0 for as many as the graph allows.</summary>
+    /// <summary>The maximum number of concurrent actions on one node; 0 for no limit.</summary>
     public int NodeActionLimit { get; init; }
 
-    /// <summary>In how many live migrations a node may take part at once; below 0 for any.</summary>
+    /// <summary>The maximum number of concurrent live migrations that involve one node; negative for no
+    /// limit.</summary>
     public int MigrationLimit { get; init; } = -1;
 
-    /// <summary>Something that is ready may have to wait until something else has ended.</summary>
+    /// <summary>True if a concurrency limit is set, so a ready action may have to wait for another to finish.</summary>
     public bool HasLimits => BatchLimit > 0 || NodeActionLimit > 0 || MigrationLimit >= 0;
 
-    /// <summary>How long fencing may take.</summary>
+    /// <summary>The timeout for fencing.</summary>
     public TimeSpan FencingTimeout { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>Seconds since 1970 at which to plan again though nothing happens; null for never.</summary>
+    /// <summary>The Unix time in seconds at which to replan even if nothing changes; null for never.</summary>
     public long? RecheckAt { get; init; }
 
-    /// <summary>Nothing is to be done: at most points that others would wait for, and calls that tell of a step that
-    /// cannot be taken.</summary>
+    /// <summary>True if nothing is left to do: the graph has at most pseudo-actions, and notifications for actions that
+    /// cannot run.</summary>
     public bool IsSettled
     {
         get
@@ -128,9 +132,9 @@ public sealed record TransitionGraph
         }
     }
 
-    /// <summary>The actions that nothing holds and nothing comes before, in their order. A point that nothing real
-    /// comes before is passed.</summary>
-    /// <param name="isDone">Of an action in the graph, that it was done already; null for none.</param>
+    /// <summary>Returns the actions that are not held and whose inputs are all done, in graph order. A pseudo-action
+    /// counts as done once its own inputs are done.</summary>
+    /// <param name="isDone">Returns true for an action that has already completed; null if none has.</param>
     public IEnumerable<GraphAction> Ready(Func<GraphAction, bool>? isDone = null)
     {
         var state = new byte[Actions.Count];

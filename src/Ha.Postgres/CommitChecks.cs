@@ -1,18 +1,21 @@
 namespace Ha.Postgres;
 
-/// <summary>What synchronous_commit is worth: with anything less than "on" a client hears of its row before a standby
-/// has it on its disk, whatever the list of synchronous standbys says. Pure.</summary>
+/// <summary>Pure checks of <c>synchronous_commit</c>. With any value below "on", a commit returns before a standby has
+/// flushed it, regardless of <c>synchronous_standby_names</c>.</summary>
 /// <remarks>Source: PostgreSQL's documentation, "Write Ahead Log", synchronous_commit.</remarks>
 public static class CommitChecks
 {
-    /// <summary>Commits wait for the standbys of the list.</summary>
+    /// <summary>True if commits wait for the synchronous standbys to flush under this <c>synchronous_commit</c>
+    /// value.</summary>
     public static bool IsPromised(string setting) => setting is "on" or "remote_apply";
 
-    /// <summary>What a server is started with, whose configuration says this.</summary>
+    /// <summary>Returns the <c>synchronous_commit</c> value to start the server with: the configured value if it is
+    /// safe, otherwise "on".</summary>
     public static string Promised(string configured) => IsPromised(configured) ? configured : "on";
 
-    /// <summary>Asks a server which roles and databases have a setting of their own with which their commits do not
-    /// wait; null for none. What a session or a function sets cannot be seen.</summary>
+    /// <summary>A query that lists the roles and databases whose own <c>synchronous_commit</c> setting does not wait
+    /// for standbys, or returns NULL if there are none. Overrides in sessions and functions cannot be
+    /// detected.</summary>
     public const string ExceptionsText =
         "select string_agg(concat_ws(' in ', 'role ' || r.rolname, 'database ' || d.datname) || ' (' || c || ')', ', ' order by 1) "
         + "from (select setrole, setdatabase, unnest(setconfig) as c from pg_db_role_setting) s "

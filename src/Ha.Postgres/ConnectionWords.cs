@@ -3,15 +3,16 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Postgres;
 
-/// <summary>A connection as libpq writes it: host=10.0.0.1 application_name='n 1'. Pure.</summary>
+/// <summary>Formats and parses libpq keyword/value connection strings, such as <c>host=10.0.0.1 application_name='n
+/// 1'</c>.</summary>
 /// <remarks>Source: PostgreSQL's documentation, "Connection Strings".</remarks>
 public static class ConnectionWords
 {
-    /// <summary>The words, in order.</summary>
+    /// <summary>Formats the parameters as a connection string, in the given order.</summary>
     public static string Text(IEnumerable<KeyValuePair<string, string>> words) =>
         string.Join(' ', words.Select(word => $"{word.Key}={Quoted(word.Value)}"));
 
-    /// <summary>Reads them; none where the text is no such thing, as a URI is none.</summary>
+    /// <summary>Parses a connection string. Returns an empty map if the text is malformed or is a URI.</summary>
     public static ValueMap<string> Parse(string text)
     {
         var words = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -36,7 +37,7 @@ public static class ConnectionWords
         return ValueMap<string>.Of(words);
     }
 
-    // Null where its quote is not closed.
+    // Returns null if a quoted value is not terminated.
     private static string? Value(string text, ref int at)
     {
         var value = new StringBuilder();
@@ -70,7 +71,7 @@ public static class ConnectionWords
         return at;
     }
 
-    // Plain words stay as they are: people read them.
+    // Simple values are left unquoted for readability.
     private static string Quoted(string value) =>
         value.Length > 0
             && value.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-' or ':' or '/')

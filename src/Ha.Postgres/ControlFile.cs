@@ -2,25 +2,25 @@ using System.Buffers.Binary;
 
 namespace Ha.Postgres;
 
-/// <summary>The beginning of a data folder's global/pg_control, which is the same in all versions that
-/// <see cref="ServerVersions"/> has.</summary>
-/// <param name="SystemId">The data's identity.</param>
-/// <param name="State">What the server that used it last was doing.</param>
-/// <param name="Checkpoint">Where its last checkpoint is.</param>
-/// <param name="Timeline">The timeline of that.</param>
+/// <summary>The header of PostgreSQL's <c>global/pg_control</c> file, whose layout is the same in all versions that
+/// <see cref="ServerVersions"/> supports.</summary>
+/// <param name="SystemId">The database system identifier.</param>
+/// <param name="State">The state of the server that last used the data.</param>
+/// <param name="Checkpoint">The LSN of the latest checkpoint.</param>
+/// <param name="Timeline">The timeline of that checkpoint.</param>
 public sealed record ControlFile(ulong SystemId, DataState State, ulong Checkpoint, int Timeline)
 {
-    /// <summary>Bytes that are looked at.</summary>
+    /// <summary>The number of bytes at the start of the file that are needed for decoding.</summary>
     public const int NeededBytes = 56;
 
     private const int ShutDown = 1;
     private const int ShutDownInRecovery = 2;
 
-    /// <summary>The server ended cleanly: all it had is written.</summary>
+    /// <summary>True if the server was shut down cleanly.</summary>
     public bool IsAtRest { get; init; }
 
-    /// <summary>Reads the bytes. Source: src/include/catalog/pg_control.h of PostgreSQL.</summary>
-    /// <returns>False, with the reason, for anything else.</returns>
+    /// <summary>Decodes the start of a control file. Source: src/include/catalog/pg_control.h of PostgreSQL.</summary>
+    /// <returns>False, with an error message, if the bytes are not a supported control file.</returns>
     public static bool TryDecode(ReadOnlySpan<byte> bytes, out ControlFile? control, out string error)
     {
         control = null;

@@ -3,9 +3,9 @@ using Ha.Resources.Database;
 
 namespace Ha.Postgres;
 
-/// <summary>A fresh copy of a primary, made within the folders whose place it takes: the data folder, and those of the
-/// log and the tablespaces, which may be links or disks of their own. To be used with the rights of the account whose
-/// data it is.</summary>
+/// <summary>A base backup of the primary, staged inside the directories whose contents it replaces: the data, WAL and
+/// tablespace directories, each of which may be a symlink or a mount point. Use it only with the privileges of the
+/// account that owns the data.</summary>
 internal sealed class DataCopy
 {
     private const string FreshName = "ha-new";
@@ -19,22 +19,23 @@ internal sealed class DataCopy
 
     private DataCopy(string data, string? log) => (_data, _log) = (data, log);
 
-    /// <summary>Where the copy is made.</summary>
+    /// <summary>The staging directory that pg_basebackup writes to.</summary>
     public string Fresh => Path.Combine(_data, FreshName);
 
-    /// <summary>It was made before, and something came between: it need only take its place.</summary>
+    /// <summary>True if a complete backup exists whose installation was interrupted, so that only
+    /// <see cref="PutInPlace"/> remains to be done.</summary>
     public bool IsComplete => Directory.Exists(Path.Combine(_data, CompleteName))
         || Directory.Exists(Path.Combine(_data, FolderPlace.MovingName));
 
-    /// <summary>What pg_basebackup must be told beside.</summary>
+    /// <summary>The extra pg_basebackup arguments that stage the WAL directory and the tablespaces.</summary>
     public required IReadOnlyList<string> Arguments { get; init; }
 
     private bool HasLogDisk => _log == Path.Combine(_data, LogName);
 
-    /// <summary>Makes room for a copy.</summary>
-    /// <param name="data">The data folder.</param>
-    /// <param name="tablespaces">Folders that the primary has outside of its own.</param>
-    /// <exception cref="IOException">There is something else in the data folder.</exception>
+    /// <summary>Prepares the staging directories for a backup.</summary>
+    /// <param name="data">The data directory.</param>
+    /// <param name="tablespaces">The primary's tablespace directories outside its data directory.</param>
+    /// <exception cref="IOException">The data directory is not empty and does not contain PostgreSQL data.</exception>
     public static DataCopy Begin(string data, IReadOnlyList<string> tablespaces)
     {
         var log = LogOf(data);
@@ -48,7 +49,7 @@ internal sealed class DataCopy
         };
         if (File.Exists(Path.Combine(data, VersionFile)))
         {
-            // Whatever was left of an earlier copy is older than this data.
+            // Any leftovers of an earlier backup are older than the current data, so discard them.
             FolderPlace.Delete(Path.Combine(data, CompleteName));
             FolderPlace.Delete(Path.Combine(data, FolderPlace.MovingName));
         }
@@ -68,8 +69,8 @@ internal sealed class DataCopy
         return copy;
     }
 
-    /// <summary>Lets the copy take the place of the data. Whatever ends it in the middle, it can be done again: until
-    /// it is done the folder counts as empty, and the copy is whole.</summary>
+    /// <summary>Replaces the data with the finished backup. This can be repeated after an interruption: until it
+    /// completes, the directory counts as empty and the backup stays intact.</summary>
     public bool PutInPlace()
     {
         var complete = Path.Combine(_data, CompleteName);
@@ -85,7 +86,8 @@ internal sealed class DataCopy
             {
                 if (TargetOf(link) is { } target && Path.GetFileName(target) == FreshName)
                 {
-                    // There may be folders of other versions, which are others'.
+                    // Replace only this version's subdirectory. The tablespace may also hold subdirectories of other
+                    // PostgreSQL versions.
                     var place = Path.GetDirectoryName(target)!;
                     FolderPlace.Take(
                         place, FreshName, name => Directory.Exists(Path.Combine(target, name)), VersionFile);
@@ -113,7 +115,7 @@ internal sealed class DataCopy
         }
     }
 
-    // The log is elsewhere by a link, or a disk of its own is mounted there; null where it is with the data.
+    // Returns the WAL directory if pg_wal is a symlink or a separate mount, otherwise null.
     private static string? LogOf(string data)
     {
         var path = Path.Combine(data, LogName);

@@ -4,16 +4,16 @@ using Ha.Resources.Database;
 
 namespace Ha.Postgres;
 
-/// <summary>A server's data folder, as files. All of them are the account's, which may have put anything there: they
-/// are read and written with its rights.</summary>
+/// <summary>The files in a PostgreSQL data directory. The server's account controls their contents, including symlinks,
+/// so they are accessed with that account's privileges rather than as root.</summary>
 internal sealed class DataFolder(PostgresSettings settings, ServerAccount account)
 {
-    // Four pieces of the log, as they are where nobody has set another size.
+    // Four WAL segments of the default size.
     private const long LeastFreeBytes = 64L << 20;
     private const string AutoFile = "postgresql.auto.conf";
     internal const string PasswordFile = "ha.pgpass";
 
-    // Of a log that nobody cuts only the end says why the server ended.
+    // The log is never rotated, and only its last lines explain why the server exited.
     private const int LastLines = 100;
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
@@ -21,11 +21,10 @@ internal sealed class DataFolder(PostgresSettings settings, ServerAccount accoun
 
     private sealed record Fork(int Timeline, ulong At);
 
-    /// <summary>Where it is.</summary>
     public string Path => settings.Data;
 
-    /// <summary>There is data in it.</summary>
-    /// <exception cref="IOException">That cannot be known: what nobody can read is not empty.</exception>
+    /// <summary>True if the directory contains PostgreSQL data.</summary>
+    /// <exception cref="IOException">The directory is unreadable, and so must not be assumed empty.</exception>
     public bool HasData => account.Files(() =>
     {
         try
@@ -43,15 +42,16 @@ internal sealed class DataFolder(PostgresSettings settings, ServerAccount accoun
         }
     });
 
-    /// <summary>Major version of the data; null without data, and 0 where it is none that PostgreSQL writes.</summary>
+    /// <summary>The major version in <c>PG_VERSION</c>; null if there is no data, and 0 if the file does not contain a
+    /// number.</summary>
     public int? Version => !HasData ? null
         : int.TryParse(ReadText("PG_VERSION").Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var major)
             ? major : 0;
 
-    /// <summary>Folder of the programs for this data.</summary>
+    /// <summary>The directory of the PostgreSQL binaries for this data's version.</summary>
     public string Programs => settings.Programs ?? ServerVersions.ProgramsOf(Version);
 
-    /// <summary>What the control file says; null, with the reason, where it cannot be read.</summary>
+    /// <summary>Reads the control file. Returns null and an error message if it cannot be read.</summary>
     public (ControlFile? Control, string Error) Control()
     {
         try
@@ -71,13 +71,13 @@ internal sealed class DataFolder(PostgresSettings settings, ServerAccount accoun
         }
     }
 
-    /// <summary>What the data is.</summary>
+    /// <summary>Returns the state of the data, based on <c>standby.signal</c> and the control file.</summary>
     public DataState State() => !HasData ? DataState.Empty
         : account.Files(() => File.Exists(Of("standby.signal"))) ? DataState.Standby
         : Control().Control?.State ?? DataState.PrimaryCrashed;
 
-    /// <summary>The latest timeline of which there is a piece of the log: the folder knows it before the control file
-    /// does.</summary>
+    /// <summary>Returns the highest timeline among the WAL segment names, or 0 on error. The segments show a new
+    /// timeline before the control file does.</summary>
     public int LatestTimeline()
     {
         try
@@ -97,7 +97,8 @@ internal sealed class DataFolder(PostgresSettings settings, ServerAccount accoun
         }
     }
 
-    /// <summary>Where a timeline left the one before it; null for the first, or where that is not known here.</summary>
+    /// <summary>Returns the LSN at which a timeline forked from its parent. Returns null for the first timeline, or if
+    /// the history file is not available.</summary>
     public ulong? ForkOf(int timeline)
     {
         if (_fork is { } known && known.Timeline == timeline)
@@ -113,7 +114,7 @@ internal sealed class DataFolder(PostgresSettings settings, ServerAccount accoun
                 return null;
             }
 
-            // What is written there once stays so.
+            // A timeline history file never changes, so the result can be cached.
             _fork = new Fork(timeline, fork);
             return fork;
         }
@@ -123,18 +124,18 @@ internal sealed class DataFolder(PostgresSettings settings, ServerAccount accoun
         }
     }
 
-    /// <summary>What a person must know of the disks that the server writes to; empty while there is room.</summary>
+    /// <summary>Returns a warning if the WAL disk or the data disk is nearly full, otherwise empty.</summary>
     public string Space() => DiskSpace.Warning(account, Of("pg_wal"), LeastFreeBytes) is { Length: > 0 } full ? full
         : DiskSpace.Warning(account, settings.Data, LeastFreeBytes);
 
-    /// <summary>Where the replication password is.</summary>
+    /// <summary>Returns the path of the libpq password file that holds the replication password.</summary>
     public static string PasswordFileOf(PostgresSettings settings) =>
         System.IO.Path.Combine(settings.Data, PasswordFile);
 
-    /// <summary>Where the server writes until its own log is open.</summary>
+    /// <summary>The file that receives the server's output until its own logging has started.</summary>
     public string StartLog => Of("ha-start.log");
 
-    /// <summary>Why the server ended, as it said itself; where its log is, if it said nothing there.</summary>
+    /// <summary>Returns the last fatal errors in the start log, or a pointer to that log if there are none.</summary>
     public string LastWords()
     {
         var words = new List<string>();
@@ -152,14 +153,14 @@ internal sealed class DataFolder(PostgresSettings settings, ServerAccount accoun
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // It did not even come that far.
+            // The server failed before it created its log.
         }
 
         return words.Count == 0 ? $"see {StartLog}" : string.Join(' ', words.TakeLast(2));
     }
 
-    /// <summary>Sets the cluster's settings.</summary>
-    /// <returns>False where they were so already.</returns>
+    /// <summary>Writes settings to <c>postgresql.auto.conf</c>.</summary>
+    /// <returns>False if the file did not change.</returns>
     public bool Set(params IReadOnlyList<(string Name, string? Value)> values)
     {
         var before = ReadText(AutoFile);
@@ -173,7 +174,7 @@ internal sealed class DataFolder(PostgresSettings settings, ServerAccount accoun
         return true;
     }
 
-    /// <summary>Lets the next start be one of a standby.</summary>
+    /// <summary>Creates <c>standby.signal</c>, so that the server next starts as a standby.</summary>
     public void MarkStandby()
     {
         if (!account.Files(() => File.Exists(Of("standby.signal"))))
@@ -182,8 +183,8 @@ internal sealed class DataFolder(PostgresSettings settings, ServerAccount accoun
         }
     }
 
-    /// <summary>Keeps the replication password where the server looks for it. Among its settings everybody who reads
-    /// its log would find it.</summary>
+    /// <summary>Writes the replication password to the server's password file. In <c>primary_conninfo</c> it would be
+    /// visible to anyone who can read the server log.</summary>
     public void KeepPassword()
     {
         var text = ServerConfiguration.PasswordLine(settings);
@@ -193,7 +194,7 @@ internal sealed class DataFolder(PostgresSettings settings, ServerAccount accoun
         }
     }
 
-    /// <summary>Folders that this data has elsewhere.</summary>
+    /// <summary>The tablespace directories outside the data directory.</summary>
     public IReadOnlyList<string> Tablespaces => account.Files(() => !Directory.Exists(Of("pg_tblspc")) ? []
         : Directory.GetFileSystemEntries(Of("pg_tblspc"))
             .Select(link => new FileInfo(link).LinkTarget)
@@ -201,24 +202,24 @@ internal sealed class DataFolder(PostgresSettings settings, ServerAccount accoun
             .Where(target => target.StartsWith('/'))
             .ToList());
 
-    /// <summary>When the server's configuration file was written.</summary>
+    /// <summary>The modification time of the server's configuration file.</summary>
     public DateTime ConfiguredAt =>
         account.Files(() => File.GetLastWriteTimeUtc(settings.ConfigFile ?? Of("postgresql.conf")));
 
-    /// <summary>Settings for the server's environment, which Debian keeps beside its configuration: NAME =
-    /// 'value'.</summary>
+    /// <summary>Returns the environment variables for the server from the "environment" file (NAME = 'value') that
+    /// Debian keeps next to <c>postgresql.conf</c>.</summary>
     public Dictionary<string, string> Environment()
     {
         var path = System.IO.Path.Combine(System.IO.Path.GetDirectoryName(settings.ConfigFile ?? Of("")) ?? "/", "environment");
         return settings.ConfigFile is null ? [] : ServerConfiguration.Environment(ReadText(path));
     }
 
-    /// <summary>The settings that were written by the cluster and by ALTER SYSTEM.</summary>
+    /// <summary>The contents of <c>postgresql.auto.conf</c>, which both the agent and ALTER SYSTEM write.</summary>
     public string Settings => ReadText(AutoFile);
 
     private string Of(string name) => System.IO.Path.Combine(settings.Data, name);
 
-    // Empty where there is no such file.
+    // Returns empty if the file does not exist.
     private string ReadText(string name) => account.Files(() =>
     {
         try

@@ -7,33 +7,32 @@ using Ha.Resources.Database;
 
 namespace Ha.Postgres;
 
-/// <summary>Looks at a host before its server is started: data, programs, locks, and whether other servers let it in
-/// as a standby. Changes nothing.</summary>
+/// <summary>Read-only checks of a host before its PostgreSQL server is started: the data, the binaries, lock files, and
+/// whether the other nodes' servers accept replication connections.</summary>
 public static class HostInspection
 {
-    /// <summary>The data is of another version than the programs.</summary>
+    /// <summary>Diagnostic code: the data's version is unsupported, or no matching binaries are installed.</summary>
     public const string OtherVersion = "HA2140";
 
-    /// <summary>A server lets no standby in.</summary>
+    /// <summary>Diagnostic code: a server rejects replication connections.</summary>
     public const string NoStandby = "HA2141";
 
-    /// <summary>The data is another database's.</summary>
+    /// <summary>Diagnostic code: the data has a different system identifier than another node's.</summary>
     public const string OtherDatabase = "HA2142";
 
-    /// <summary>A lock file that no server of this data holds.</summary>
+    /// <summary>Diagnostic code: a lock file exists that no server of this data directory holds.</summary>
     public const string StaleLock = "HA2143";
 
-    /// <summary>The data folder is not the account's alone, or cannot be used.</summary>
+    /// <summary>Diagnostic code: the data directory has the wrong owner or permissions, or cannot be read.</summary>
     public const string WrongFolder = "HA2144";
 
     private static readonly TimeSpan s_versionTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly Dictionary<string, string> s_environment = new(StringComparer.Ordinal);
 
-    /// <summary>Looks.</summary>
-    /// <param name="parameters">The resource's, with its secrets.</param>
-    /// <param name="nodes">Names and addresses of the nodes.</param>
-    /// <param name="cancel">Ends it.</param>
+    /// <summary>Runs all checks and returns the problems found.</summary>
+    /// <param name="parameters">The resource's parameters, with secrets resolved.</param>
+    /// <param name="nodes">The names and addresses of the nodes.</param>
     public static async Task<ValueList<HostFinding>> Of(
         ValueMap<string> parameters, IReadOnlyList<(string Node, string Address)> nodes, CancellationToken cancel)
     {
@@ -77,11 +76,9 @@ public static class HostInspection
         return findings.ToValueList();
     }
 
-    /// <summary>What follows from a server's answer: pure.</summary>
-    /// <param name="settings">Data folder and user.</param>
-    /// <param name="node">Where that server is.</param>
-    /// <param name="own">Identity of the data here; null where there is none.</param>
-    /// <param name="answer">What it said.</param>
+    /// <summary>Converts the result of a replication probe into findings.</summary>
+    /// <param name="node">The node whose server was probed.</param>
+    /// <param name="own">The system identifier of the local data; null if there is none.</param>
     public static IEnumerable<HostFinding> Servers(
         PostgresSettings settings, string node, ulong? own, ReplicationAnswer answer) => answer switch
     {
@@ -96,8 +93,8 @@ public static class HostInspection
         _ => [],
     };
 
-    /// <summary>Major version in what a program says of itself, such as "postgres (PostgreSQL) 15.18 (Debian)"; empty
-    /// where there is none.</summary>
+    /// <summary>Extracts the major version from <c>--version</c> output, such as "postgres (PostgreSQL) 15.18
+    /// (Debian)". Returns empty if there is none.</summary>
     public static string MajorOf(string said)
     {
         const string product = "(PostgreSQL) ";
@@ -132,7 +129,7 @@ public static class HostInspection
             return [];
         }
 
-        // It may be the account's own choice: it runs with that account's rights.
+        // The server's account may control this binary, so run it as that account rather than as root.
         var end = await account.Run(program, ["--version"], s_environment, s_versionTimeout, cancel).ConfigureAwait(false);
         var major = MajorOf(end.Output);
         return major.Length > 0 && major != version.ToString(CultureInfo.InvariantCulture)

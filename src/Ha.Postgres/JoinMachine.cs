@@ -2,68 +2,72 @@ using Ha.Resources.Database;
 
 namespace Ha.Postgres;
 
-/// <summary>What a data folder's control file says of the server that used it last.</summary>
+/// <summary>The state of a PostgreSQL data directory, as left by the server that last used it.</summary>
 public enum DataState
 {
     /// <summary>There is no data.</summary>
     Empty,
 
-    /// <summary>It was a primary and was shut down cleanly.</summary>
+    /// <summary>The server was a primary and was shut down cleanly.</summary>
     PrimaryAtRest,
 
-    /// <summary>It was a primary and was not shut down.</summary>
+    /// <summary>The server was a primary and was not shut down cleanly.</summary>
     PrimaryCrashed,
 
-    /// <summary>It was a standby, shut down or not.</summary>
+    /// <summary>The server was a standby, however it stopped.</summary>
     Standby,
 }
 
-/// <summary>What a node knows before it lets its server follow.</summary>
-/// <param name="Self">It.</param>
-/// <param name="Record">What is committed; null before the first promotion.</param>
-/// <param name="Data">What its own data is.</param>
-/// <param name="SystemId">Identity of its data; 0 for none.</param>
-/// <param name="Own">How far its log surely reaches.</param>
-/// <param name="IsPrimaryUp">A primary accepts connections.</param>
-/// <param name="Fork">Where the primary's timeline left the one that this node's data is on; null while that is not
-/// known, or where it is on the primary's own.</param>
-/// <param name="RewindFailed">A rewind was tried, and failed.</param>
-/// <param name="IsAside">The server ran as a standby and cannot follow: its log left the primary's.</param>
-/// <param name="HasHeirs">Standbys are there that can be promoted, and have not had the time for it yet.</param>
+/// <summary>The input of <see cref="JoinMachine"/>: a node's state before its server joins as a standby.</summary>
+/// <param name="Self">This node's name.</param>
+/// <param name="Record">The committed sync record; null before the first promotion.</param>
+/// <param name="Data">The state of the local data.</param>
+/// <param name="SystemId">The system identifier of the local data; 0 for none.</param>
+/// <param name="Own">The position that the local WAL is known to reach.</param>
+/// <param name="IsPrimaryUp">True if a primary accepts connections.</param>
+/// <param name="Fork">The LSN at which the primary's timeline forked from the local one; null if it is unknown or there
+/// is no fork.</param>
+/// <param name="RewindFailed">True if pg_rewind was tried and failed.</param>
+/// <param name="IsAside">True if the server ran as a standby and cannot replicate because its WAL has diverged from the
+/// primary's.</param>
+/// <param name="HasHeirs">True if promotable standbys exist and have not yet had time to be promoted.</param>
 public sealed record JoinView(
     string Self, SyncRecord? Record, DataState Data, ulong SystemId, WalPosition Own, bool IsPrimaryUp, ulong? Fork,
     bool RewindFailed, bool IsAside, bool HasHeirs)
 {
-    /// <summary>The primary has had its first checkpoint, from which pg_rewind learns of its timeline.</summary>
+    /// <summary>True if the primary has completed its first checkpoint since promotion, which pg_rewind needs to see
+    /// the new timeline.</summary>
     public bool IsPrimaryReady { get; init; } = true;
 }
 
-/// <summary>How a node joins.</summary>
+/// <summary>The next step that a node takes to join PostgreSQL replication.</summary>
 public enum JoinStep
 {
-    /// <summary>Start the server as a standby: it can follow, or there is nobody to follow yet.</summary>
+    /// <summary>Start the server as a standby, because it can replicate with its current data or there is no primary to
+    /// compare with yet.</summary>
     Start,
 
-    /// <summary>Wait for a primary: without one it is not known whether the data can follow.</summary>
+    /// <summary>Wait for a primary. Without one, it is unknown whether the local data has diverged.</summary>
     Wait,
 
-    /// <summary>Wait for the primary's first checkpoint: a rewind is next.</summary>
+    /// <summary>Wait for the primary's first checkpoint, which pg_rewind needs.</summary>
     WaitForCheckpoint,
 
-    /// <summary>Take what others never had out of the data, by pg_rewind.</summary>
+    /// <summary>Run pg_rewind to remove changes that the primary never had.</summary>
     Rewind,
 
     /// <summary>Take a fresh copy of the primary.</summary>
     Clone,
 
-    /// <summary>The data is another database's: a person must look.</summary>
+    /// <summary>The data belongs to a different database, and an administrator must intervene.</summary>
     Refuse,
 }
 
-/// <summary>Decides how a node joins: pure.</summary>
+/// <summary>Pure logic that decides how a node joins PostgreSQL replication: start, wait, rewind, take a base backup,
+/// or refuse.</summary>
 public static class JoinMachine
 {
-    /// <summary>The step.</summary>
+    /// <summary>Returns the next step for the node.</summary>
     public static JoinStep Next(JoinView view) => Choose(view) is var step
         && step == JoinStep.Rewind && !view.IsPrimaryReady ? JoinStep.WaitForCheckpoint : step;
 
@@ -72,15 +76,16 @@ public static class JoinMachine
         { Data: DataState.Empty } => view.IsPrimaryUp ? JoinStep.Clone : JoinStep.Wait,
         { Record: { } record } when record.SystemId != view.SystemId => JoinStep.Refuse,
         { Record: null } => JoinStep.Start,
-        // Recovery of a crashed primary takes as long as its log is, and a standby is there at once; and clients that
-        // come before the address has moved are better refused than let in to a standby.
+        // Let a standby take over: it can be promoted immediately, whereas crash recovery takes time proportional to
+        // the WAL. Also, until the virtual IP has moved, it is better to refuse clients than to let them connect to a
+        // standby.
         { Data: DataState.PrimaryCrashed or DataState.PrimaryAtRest, HasHeirs: true }
             when view.Record.Primary == view.Self => JoinStep.Wait,
         _ when view.Record.Primary == view.Self => JoinStep.Start,
         { RewindFailed: true } => view.IsPrimaryUp ? JoinStep.Clone : JoinStep.Wait,
         { IsAside: true } => view.IsPrimaryUp ? JoinStep.Rewind : JoinStep.Wait,
         { Data: DataState.Standby } => JoinStep.Start,
-        // It was a primary, and another is now.
+        // This node was a primary, and another node has been promoted since.
         _ when !view.IsPrimaryUp => JoinStep.Wait,
         { Data: DataState.PrimaryAtRest, Fork: { } fork } when view.Own.Lsn <= fork => JoinStep.Start,
         _ => JoinStep.Rewind,

@@ -6,15 +6,13 @@ using Ha.Resources.Database;
 
 namespace Ha.Postgres;
 
-/// <summary>ha:postgresql: PostgreSQL with streaming replication as a promotable clone. No acknowledged transaction is
-/// lost while its promise of copies holds: see <see cref="SyncRecord"/>.</summary>
-/// <param name="facts">What it sees of the cluster.</param>
-/// <param name="time">The clock.</param>
-/// <param name="log">Where it tells what it does.</param>
+/// <summary>The <c>ha:postgresql</c> agent, which runs PostgreSQL with streaming replication as a promotable clone. No
+/// acknowledged transaction is lost as long as commits wait for synchronous standbys; see
+/// <see cref="SyncRecord"/>.</summary>
 internal sealed class PostgresAgent(IClusterFacts facts, TimeProvider time, Action<string> log)
     : DatabaseAgent<PostgresSettings, PostgresInstance>(facts, time, log, PostgresSettings.Metadata.Agent.Type)
 {
-    /// <summary>What the rest of the program knows of it.</summary>
+    /// <summary>Registers this agent with the daemon.</summary>
     public static readonly BuiltInAgent Registration = new()
     {
         Metadata = PostgresSettings.Metadata,

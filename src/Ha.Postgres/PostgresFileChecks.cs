@@ -4,11 +4,11 @@ using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Postgres;
 
-/// <summary>Settings of ha:postgresql that are allowed, and with which data is lost sooner or later. Each is a warning
-/// that says why.</summary>
+/// <summary>Configuration checks for <c>ha:postgresql</c>. Warns about settings that are valid but can lose
+/// data.</summary>
 internal static class PostgresFileChecks
 {
-    /// <summary>Checks all its resources.</summary>
+    /// <summary>Checks every <c>ha:postgresql</c> resource in the configuration.</summary>
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
     {
         foreach (var primitive in DatabaseFileChecks.Of(configuration, PostgresSettings.Metadata.Agent))

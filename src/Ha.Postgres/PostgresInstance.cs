@@ -4,16 +4,18 @@ using static Ha.Resources.Agents.OcfExit;
 
 namespace Ha.Postgres;
 
-/// <summary>One resource on this host: does what the policy engine wants, and between its orders keeps the server in
-/// that state, answers other nodes, and watches the process and an open connection.</summary>
+/// <summary>One <c>ha:postgresql</c> resource on this host. Executes the scheduler's actions and, between them, keeps
+/// the server in the requested role, answers other nodes' promotion polls, and monitors the server's process and
+/// connection.</summary>
 internal sealed class PostgresInstance : IDatabaseInstance
 {
-    // Of an operation's time; the rest is for telling others.
+    // The fraction of an operation's timeout that is used for stopping the server. The rest is reserved for publishing
+    // the new state.
     private const double EndShare = 0.95;
 
     private static readonly TimeSpan s_lookInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan s_readyInterval = TimeSpan.FromMilliseconds(10);
-    // A server that was just begun has no lock file yet.
+    // How long a newly launched server may take to create its lock file.
     private static readonly TimeSpan s_appearTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_tellTimeout = TimeSpan.FromSeconds(2);
 
@@ -30,8 +32,8 @@ internal sealed class PostgresInstance : IDatabaseInstance
     private int _watched;
     private volatile int _orphaned;
 
-    /// <param name="scene">The server and what belongs to it.</param>
-    /// <param name="ended">Told when the server's process ended, so that its state is asked for at once.</param>
+    /// <summary>Creates the instance and starts its reconcile loop.</summary>
+    /// <param name="ended">Called when the server process exits, so that a monitor runs immediately.</param>
     public PostgresInstance(ServerScene scene, Action ended)
     {
         (_scene, _ended) = (scene, ended);
@@ -47,8 +49,8 @@ internal sealed class PostgresInstance : IDatabaseInstance
     /// <inheritdoc/>
     public Task<string> Missing(CancellationToken cancel) => Task.FromResult(_scene.Programs.Missing());
 
-    /// <summary>Starts the server as a standby, or begins to make it one: an old primary may have to wait for the new
-    /// one, and the new one must not wait for it.</summary>
+    /// <summary>Starts the server as a standby. May return before the server is running, because a former primary may
+    /// have to wait for the new primary, whose promotion must not be blocked by this action.</summary>
     public async Task<(int Code, string Reason)> Start(TimeSpan limit, CancellationToken cancel)
     {
         if (_scene.Programs.Missing() is { Length: > 0 } missing)
@@ -84,18 +86,18 @@ internal sealed class PostgresInstance : IDatabaseInstance
             return (Failed, error);
         }
 
-        // What is rewound, cloned or waits goes on beside us; a server that starts is waited for.
+        // Wait for a normal startup only. Rewinding, cloning and waiting for a primary continue in the background.
         var began = _scene.Time.GetTimestamp();
         while (step == JoinStep.Start && await _scene.Look(cancel).ConfigureAwait(false) is null)
         {
             if (!_scene.Process.Find() && _scene.Time.GetElapsedTime(began) > s_appearTimeout)
             {
-                // With room on its disk it would run: it is begun again until there is some.
+                // A full disk is not reported as a failed start. The reconcile loop retries until space is available.
                 return _scene.Folder.Space().Length > 0 ? (Ok, "")
                     : (Failed, $"the server ended as it started: {_scene.Folder.LastWords()}");
             }
 
-            // A long recovery goes on, and is seen by the monitor.
+            // Let a long crash recovery continue in the background. The recurring monitor tracks it.
             if (_scene.Time.GetElapsedTime(began) > limit / 2)
             {
                 return (Ok, "");
@@ -108,14 +110,15 @@ internal sealed class PostgresInstance : IDatabaseInstance
         return (Ok, "");
     }
 
-    /// <summary>Ends it.</summary>
+    /// <summary>Stops the server.</summary>
     public async Task<(int Code, string Reason)> Stop(TimeSpan limit)
     {
         var (_, error) = await Lower(ServerRole.Stopped, limit).ConfigureAwait(false);
         return error.Length == 0 ? (Ok, "") : (Failed, error);
     }
 
-    /// <summary>Makes a standby of a primary. It is one for others as soon as it is stopped.</summary>
+    /// <summary>Demotes the primary by stopping it. The demotion is complete at that point, and the reconcile loop
+    /// restarts the server as a standby.</summary>
     public async Task<(int Code, string Reason)> Demote(TimeSpan limit)
     {
         var isPrimary = _wanted == ServerRole.Primary || _scene.Last is { IsPrimary: true } || !_scene.Process.Find();
@@ -126,7 +129,8 @@ internal sealed class PostgresInstance : IDatabaseInstance
 
         _join.Begin();
 
-        // That its server ended was told already, and stays true until it follows: clients wait for no second telling.
+        // If the server's exit was already published as the Unfit score, keep that score until the server replicates
+        // again. Changing it would cost another cluster commit while clients wait for the failover.
         var score = _scene.Facts.ScoreOf(_scene.Facts.Cluster.Self) == PromotionScoreMachine.Unfit
             ? PromotionScoreMachine.Unfit : (int?)null;
         var (_, error) = await Lower(ServerRole.Standby, limit, score).ConfigureAwait(false);
@@ -135,7 +139,8 @@ internal sealed class PostgresInstance : IDatabaseInstance
             return (Failed, error);
         }
 
-        // On its way before the result is: who is promoted next has it by then.
+        // Start publishing the final WAL position before returning the result, so that the next promotion candidate
+        // already has it.
         _ = Quiet(TellEnd);
         return (Ok, "");
     }
@@ -151,7 +156,7 @@ internal sealed class PostgresInstance : IDatabaseInstance
         }
     }
 
-    /// <summary>Makes it primary.</summary>
+    /// <summary>Promotes the server to primary.</summary>
     public async Task<(int Code, string Reason)> Promote(TimeSpan limit, CancellationToken cancel)
     {
         using var turn = await _turns.Take(cancel).ConfigureAwait(false);
@@ -180,7 +185,8 @@ internal sealed class PostgresInstance : IDatabaseInstance
         return (Ok, "");
     }
 
-    /// <summary>How it is: what the watch knows, and whether the process is there. Costs microseconds.</summary>
+    /// <summary>Returns the OCF status, based on whether the process exists and on the latest result of the reconcile
+    /// loop. This normally takes microseconds.</summary>
     public async Task<(int Code, string Reason)> Monitor(CancellationToken cancel)
     {
         if (_scene.Process.IsAlive() || _scene.Process.Find())
@@ -208,8 +214,9 @@ internal sealed class PostgresInstance : IDatabaseInstance
 
         if (_wanted == ServerRole.Primary)
         {
-            // Others shall be preferred before the cluster plans; where there are none, it is the one to come back.
-            // The cluster need not wait until all is cleared up: its next order does.
+            // Lower the promotion score before the scheduler runs, so that a standby is promoted. If no standby can be,
+            // this node remains the one to restart as primary. The monitor does not wait for the cleanup; the next
+            // action does, through the server lock.
             _scene.Log("the server's process is gone");
             if (_orphaned != _watched)
             {
@@ -335,7 +342,7 @@ internal sealed class PostgresInstance : IDatabaseInstance
         {
             if (facts.Record is { } record && record.Primary != self)
             {
-                // Somebody else was promoted while we did not look: nothing more may be written here.
+                // Another node has been promoted in the meantime. Kill this server so that it accepts no more writes.
                 _scene.Log($"{record.Primary} was promoted meanwhile: this server is killed");
                 await _scene.Process.KillAll(_scene.Time, TimeSpan.FromSeconds(5)).ConfigureAwait(false);
                 return;
@@ -409,7 +416,7 @@ internal sealed class PostgresInstance : IDatabaseInstance
         }
         catch (OperationCanceledException)
         {
-            // Its time was over; what it was to tell is told again.
+            // Timed out. The attributes are published again later.
         }
     }
 }

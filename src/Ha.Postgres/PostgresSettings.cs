@@ -4,10 +4,10 @@ using Ha.Resources.Agents;
 
 namespace Ha.Postgres;
 
-/// <summary>The parameters of ha:postgresql, read.</summary>
+/// <summary>The parsed parameters of an <c>ha:postgresql</c> resource.</summary>
 public sealed record PostgresSettings
 {
-    /// <summary>What the agent says of itself.</summary>
+    /// <summary>The agent's metadata: its parameters and actions.</summary>
     public static readonly AgentMetadata Metadata = new()
     {
         Agent = new AgentName("ha", null, "postgresql"),
@@ -73,47 +73,52 @@ public sealed record PostgresSettings
         ],
     };
 
-    /// <summary>The data folder.</summary>
+    /// <summary>The data directory.</summary>
     public required string Data { get; init; }
 
-    /// <summary>Folder of PostgreSQL's programs; null for Debian's, by the data's version.</summary>
+    /// <summary>The directory of the PostgreSQL binaries; null to search the standard package locations for the data's
+    /// version.</summary>
     public string? Programs { get; init; }
 
-    /// <summary>The server's configuration file; null for the one in the data folder.</summary>
+    /// <summary>The server's configuration file; null for <c>postgresql.conf</c> in the data directory.</summary>
     public string? ConfigFile { get; init; }
 
-    /// <summary>The account that the server runs as, and its first database user.</summary>
+    /// <summary>The account that the server runs as, which is also the database superuser that the agent connects
+    /// as.</summary>
     public string User { get; init; } = "postgres";
 
     /// <summary>The server's port, the same on all nodes.</summary>
     public int Port { get; init; } = 5432;
 
-    /// <summary>Folder of the server's local socket.</summary>
+    /// <summary>The directory of the server's Unix socket.</summary>
     public string SocketFolder { get; init; } = "/var/run/postgresql";
 
-    /// <summary>Who standbys connect as.</summary>
+    /// <summary>The database user that standbys connect as.</summary>
     public string ReplicationUser { get; init; } = "replicator";
 
-    /// <summary>His password; null where the server wants none.</summary>
+    /// <summary>The password of the replication user; null if the server requires none.</summary>
     public string? ReplicationPassword { get; init; }
 
-    /// <summary>How many standbys shall have a transaction before a client hears of it, and what if there are
-    /// fewer.</summary>
+    /// <summary>How many standbys must have a transaction before its commit returns, and what happens when fewer are
+    /// connected.</summary>
     public required SyncRule Rule { get; init; }
 
-    /// <summary>Bytes that a promotion may lose while commits wait for nobody; null for none.</summary>
+    /// <summary>The maximum number of WAL bytes that a promotion may lose under asynchronous replication; null if no
+    /// loss is allowed.</summary>
     public ulong? MaxLoss { get; init; }
 
-    /// <summary>clone, rewind or none: how far the agent goes to let an old primary follow again.</summary>
+    /// <summary>How a former primary may be turned into a standby: "clone" (rewind, or clone if that fails), "rewind"
+    /// (rewind only) or "none".</summary>
     public string Rejoin { get; init; } = "clone";
 
-    /// <summary>A server that has not answered for this long has failed.</summary>
+    /// <summary>The time after which an unresponsive server counts as failed.</summary>
     public TimeSpan SilenceTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a stopping primary waits for standbys that do not take the rest of its log.</summary>
+    /// <summary>How long a stopping primary waits for a standby that makes no progress in receiving the remaining
+    /// WAL.</summary>
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Reads them. Null, with what is wrong, where they make no sense.</summary>
+    /// <summary>Parses the resource's parameters. Returns null and an error message if they are invalid.</summary>
     public static (PostgresSettings? Settings, string Error) Read(ValueMap<string> parameters)
     {
         string? Value(string name) => parameters.GetValueOrDefault(name) is { Length: > 0 } text ? text : null;

@@ -4,20 +4,22 @@ using Ha.Resources.Database;
 
 namespace Ha.Postgres;
 
-/// <summary>Looks after a primary: its list of synchronous standbys, its slots, and that old primaries can be rewound
-/// to it.</summary>
+/// <summary>The periodic work on a primary: maintains <c>synchronous_standby_names</c> and the replication slots, and
+/// runs the checkpoint that pg_rewind needs after a promotion.</summary>
 internal sealed class PrimaryCare(ServerScene scene)
 {
-    // All processes of the server have read a new list by then, or are not running at all.
+    // After this time, every server process is assumed to have reloaded synchronous_standby_names or to be idle.
     private static readonly TimeSpan s_takeUpDelay = TimeSpan.FromMilliseconds(300);
 
-    // Clients come back in this time after a promotion, and each needs a process of the server: all else waits.
+    // Background work pauses for this long after a promotion, while clients reconnect and the server forks a backend
+    // for each.
     private static readonly TimeSpan s_clientsFirst = TimeSpan.FromMilliseconds(300);
 
-    // A list that is good enough stays for so long after a promotion.
+    // After a promotion, the list of synchronous standbys is left unchanged for this long if enough of them are
+    // streaming.
     private static readonly TimeSpan s_listRest = TimeSpan.FromSeconds(1);
 
-    // A slot that the server gave up is needed when its standby comes back.
+    // How often slots are checked. A slot that the server has invalidated must be recreated before its standby returns.
     private static readonly TimeSpan s_slotInterval = TimeSpan.FromSeconds(10);
 
     private SyncList? _obeyed;
@@ -29,21 +31,19 @@ internal sealed class PrimaryCare(ServerScene scene)
     private long _slotsAt;
     private string _exceptions = "";
 
-    /// <summary>The server was promoted, and obeys this list; null where the program found it so.</summary>
+    /// <summary>Resets the state after a promotion. The argument is the list of synchronous standbys in effect, or null
+    /// if the daemon found the server already running.</summary>
     public void Begin(SyncList? list)
     {
         (_obeyed, _obeyedFrom, _changedAt, _checkpoint, _slotsFor) = (list, null, scene.Time.GetTimestamp(), null, []);
         _promotedAt = list is null ? null : _changedAt;
     }
 
-    /// <summary>It was promoted a moment ago, and its clients come back.</summary>
+    /// <summary>True shortly after a promotion, while clients are reconnecting.</summary>
     public bool IsLettingIn => IsWithin(s_clientsFirst);
 
-    /// <summary>One round.</summary>
-    /// <param name="look">What the server just said.</param>
-    /// <param name="timeline">Its timeline.</param>
-    /// <param name="cancel">Ends it.</param>
-    /// <returns>What a person should know; empty for nothing.</returns>
+    /// <summary>Runs one reconcile pass on the primary.</summary>
+    /// <returns>Warnings for the administrator, or empty if there are none.</returns>
     public async Task<string> Step(ServerLook look, int timeline, CancellationToken cancel)
     {
         await Rarely(cancel).ConfigureAwait(false);
@@ -52,8 +52,8 @@ internal sealed class PrimaryCare(ServerScene scene)
         return string.Join("; ", notes.Where(note => note.Length > 0));
     }
 
-    // Slots for all other nodes, so that a standby that was away finds the log that it needs; and whose commits do not
-    // wait.
+    // Periodically ensures a replication slot for every other node, so that a returning standby finds the WAL it needs.
+    // Also checks for roles and databases that override synchronous_commit.
     private async Task Rarely(CancellationToken cancel)
     {
         var cluster = scene.Facts.Cluster;
@@ -71,9 +71,9 @@ internal sealed class PrimaryCare(ServerScene scene)
         _exceptions = exceptions.Length == 0 ? "" : $"acknowledges without a copy what comes from {exceptions}";
     }
 
-    /// <summary>Makes the slots of nodes that have none, and drops those that nobody uses any more, or from which the
-    /// server took the log that they kept: such a one never keeps anything again. Works on a standby, too: there a new
-    /// slot holds nothing back before it is used.</summary>
+    /// <summary>Returns SQL that creates the missing replication slots for the given nodes, after dropping inactive
+    /// slots that belong to no node or are invalidated ("lost"), since those never retain WAL again. It also works on a
+    /// standby, where a new slot retains no WAL until it is used.</summary>
     public static string SlotsText(ValueList<string> nodes)
     {
         var names = string.Join(',', nodes.Select(node => $"'{ServerConfiguration.SlotOf(node)}'"));
@@ -83,7 +83,8 @@ internal sealed class PrimaryCare(ServerScene scene)
             + $"{names}]) as name where not exists (select from pg_replication_slots where slot_name = name)");
     }
 
-    // Its control file names the new timeline only after a checkpoint, and pg_rewind goes by that.
+    // Runs a checkpoint and publishes when it is done. pg_rewind reads the timeline from the control file, which shows
+    // a new timeline only after a checkpoint.
     private async Task Ready(int timeline, CancellationToken cancel)
     {
         var fork = scene.Folder.ForkOf(timeline);
@@ -144,7 +145,8 @@ internal sealed class PrimaryCare(ServerScene scene)
         }
     }
 
-    // Without a promise the bound on loss rests on how far the log was known to reach.
+    // With asynchronous replication, max_loss is checked against the WAL position in the sync record, so that position
+    // is updated regularly.
     private async Task Reached(SyncRecord record, ServerLook look, CancellationToken cancel)
     {
         if (record.Needed == 0 && scene.Settings.MaxLoss is { } bound

@@ -7,34 +7,35 @@ using NpgsqlTypes;
 
 namespace Ha.Postgres;
 
-/// <summary>What a server says to somebody who comes as a standby would.</summary>
+/// <summary>The result of opening a replication connection to a server.</summary>
 public abstract record ReplicationAnswer
 {
     private ReplicationAnswer()
     {
     }
 
-    /// <summary>It lets standbys in.</summary>
-    /// <param name="SystemId">Identity of its data.</param>
+    /// <summary>The server accepts replication connections.</summary>
+    /// <param name="SystemId">The server's system identifier.</param>
     public sealed record Welcome(ulong SystemId) : ReplicationAnswer;
 
-    /// <summary>It lets standbys in, and cannot give this one what comes next in its log.</summary>
-    /// <param name="IsRemoved">It had that, and keeps it no more; otherwise their logs went different ways.</param>
-    /// <param name="Text">In its own words.</param>
+    /// <summary>The server accepts the connection but cannot stream WAL from the requested position.</summary>
+    /// <param name="IsRemoved">True if that WAL has been removed; false if the histories have diverged.</param>
+    /// <param name="Text">The server's error message.</param>
     public sealed record NoLog(bool IsRemoved, string Text) : ReplicationAnswer;
 
-    /// <summary>It answers, and lets no standby in.</summary>
-    /// <param name="Text">In its own words.</param>
-    /// <param name="Fix">What to do there.</param>
+    /// <summary>The server rejects the replication connection.</summary>
+    /// <param name="Text">The server's error message.</param>
+    /// <param name="Fix">Advice on what to change on that server.</param>
     public sealed record Refused(string Text, string Fix) : ReplicationAnswer;
 
-    /// <summary>It does not answer, or is not ready.</summary>
+    /// <summary>The server does not respond or is not ready.</summary>
     public sealed record Silent(string Text) : ReplicationAnswer;
 
-    /// <summary>Reads a refusal by its SQLSTATE: the words are in whatever language the server speaks.</summary>
-    /// <param name="user">Who wanted in.</param>
-    /// <param name="state">Five letters; empty where the server never said one.</param>
-    /// <param name="text">What it said.</param>
+    /// <summary>Classifies a connection error by its SQLSTATE, because the message text depends on the server's
+    /// locale.</summary>
+    /// <param name="user">The replication user.</param>
+    /// <param name="state">The five-character SQLSTATE; empty if the server sent none.</param>
+    /// <param name="text">The server's error message.</param>
     public static ReplicationAnswer OfError(string user, string state, string text) => state switch
     {
         "28P01" => new Refused(
@@ -47,16 +48,14 @@ public abstract record ReplicationAnswer
     };
 }
 
-/// <summary>Comes to a server as a standby would, and asks who it is.</summary>
+/// <summary>Connects to a server as a standby would, to check whether replication from it would work.</summary>
 public static class ReplicationProbe
 {
     private const int TimeoutSeconds = 2;
 
-    /// <summary>Asks. Never fails but by being cancelled.</summary>
-    /// <param name="settings">User, password, port.</param>
+    /// <summary>Opens a replication connection and runs IDENTIFY_SYSTEM. Throws only on cancellation.</summary>
     /// <param name="address">The server's host.</param>
-    /// <param name="from">Where a standby's log ends: is there more of it? Null not to ask for that.</param>
-    /// <param name="cancel">Ends the waiting.</param>
+    /// <param name="from">A WAL position from which to test streaming, or null to skip that test.</param>
     public static async Task<ReplicationAnswer> Ask(
         PostgresSettings settings, string address, WalPosition? from, CancellationToken cancel)
     {
@@ -78,7 +77,7 @@ public static class ReplicationProbe
         catch (NpgsqlException e) when (settings.ReplicationPassword is null
             && e.Message.Contains("password", StringComparison.OrdinalIgnoreCase))
         {
-            // The client's own words: it was asked for a password, and has none.
+            // This error comes from Npgsql itself: the server asked for a password and none is configured.
             return ReplicationAnswer.OfError(settings.ReplicationUser, "28P01", SafeText.Of(e.Message));
         }
         catch (Exception e) when (ServerScene.IsExpected(e) || e is OperationCanceledException)
@@ -88,8 +87,8 @@ public static class ReplicationProbe
         }
     }
 
-    /// <summary>Folders that a server has outside of its data folder; none where it does not say, as where its
-    /// pg_hba.conf lets the replication user into no database.</summary>
+    /// <summary>Returns a remote server's tablespace directories outside its data directory. Returns none if the query
+    /// fails, such as when pg_hba.conf gives the replication user no database access.</summary>
     public static async Task<ValueList<string>> Tablespaces(
         PostgresSettings settings, string address, CancellationToken cancel)
     {
@@ -111,7 +110,8 @@ public static class ReplicationProbe
         }
     }
 
-    // Null where it has more, or all there is: then it sends nothing until there is.
+    // Returns null if the server can stream from the position. A timeout also counts as success, because a server with
+    // no newer WAL sends nothing.
     private static async Task<ReplicationAnswer?> LogFrom(
         PhysicalReplicationConnection connection, WalPosition position, CancellationToken cancel)
     {

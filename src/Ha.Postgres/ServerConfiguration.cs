@@ -4,24 +4,27 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Postgres;
 
-/// <summary>Texts of a server's configuration: pure.</summary>
+/// <summary>Pure functions that build and parse PostgreSQL's configuration files, connection strings and command
+/// line.</summary>
 public static class ServerConfiguration
 {
     private const string KeptWords = "ha.connection";
 
-    // The cluster's own words of a connection.
+    // The connection parameters that the agent always sets itself.
     private static readonly string[] s_ownWords = ["host", "hostaddr", "port", "user", "application_name"];
 
-    // What a connection has where nobody says otherwise. The server itself asks for a database where it copies slots.
+    // The default connection parameters, which the administrator may override. dbname is included because the server
+    // requires it for slot synchronization.
     private static readonly ValueMap<string> s_usualWords = ValueMap<string>.Of(
     [
         new("dbname", "postgres"), new("connect_timeout", "2"), new("keepalives_idle", "1"), new("keepalives_interval", "1"),
         new("keepalives_count", "3"), new("tcp_user_timeout", "3000"),
     ]);
 
-    /// <summary>Settings that are the cluster's, in postgresql.auto.conf, which the server reads last.</summary>
-    /// <param name="before">The file as it is.</param>
-    /// <param name="values">Name and value; null takes the setting out.</param>
+    /// <summary>Returns the contents of <c>postgresql.auto.conf</c>, which the server reads last, with the given
+    /// settings replaced.</summary>
+    /// <param name="before">The current contents of the file.</param>
+    /// <param name="values">Names and values. A null value removes the setting.</param>
     public static string WithSettings(string before, IReadOnlyList<(string Name, string? Value)> values)
     {
         var text = new StringBuilder();
@@ -42,12 +45,12 @@ public static class ServerConfiguration
         return text.ToString();
     }
 
-    /// <summary>Settings with which a standby follows a server, or nobody. What a person added to its connection, such
-    /// as sslmode, stays; while there is no connection, <c>ha.connection</c> keeps it.</summary>
-    /// <param name="before">The file as it is.</param>
-    /// <param name="settings">User and port.</param>
-    /// <param name="self">The standby's node.</param>
-    /// <param name="address">Whom it follows; null for nobody.</param>
+    /// <summary>Returns the settings that point a standby at a server, or disconnect it. Connection parameters that the
+    /// administrator added, such as sslmode, are preserved; <c>ha.connection</c> stores them while
+    /// <c>primary_conninfo</c> is empty.</summary>
+    /// <param name="before">The current contents of <c>postgresql.auto.conf</c>.</param>
+    /// <param name="self">The standby's node name.</param>
+    /// <param name="address">The server to replicate from; null for none.</param>
     public static IReadOnlyList<(string Name, string? Value)> Following(
         string before, PostgresSettings settings, string self, string? address)
     {
@@ -60,13 +63,13 @@ public static class ServerConfiguration
         ];
     }
 
-    /// <summary>How a standby, pg_basebackup and pg_rewind connect. The password is not in it: everybody can read a
-    /// command line, and whoever may read the server's log reads its settings there.</summary>
-    /// <param name="settings">User and port.</param>
-    /// <param name="self">Who connects.</param>
-    /// <param name="address">Where to.</param>
-    /// <param name="added">What a person added.</param>
-    /// <param name="passwordFile">Where the password is; null where another way is used, or none is needed.</param>
+    /// <summary>Returns the connection string for a standby, pg_basebackup or pg_rewind. It omits the password, because
+    /// command lines are world-readable and settings appear in the server log.</summary>
+    /// <param name="self">The <c>application_name</c> to use.</param>
+    /// <param name="address">The host to connect to.</param>
+    /// <param name="added">The parameters that the administrator added.</param>
+    /// <param name="passwordFile">The libpq password file; null if the password is passed another way or is not
+    /// needed.</param>
     public static string ConnectionInfo(
         PostgresSettings settings, string self, string address, ValueMap<string> added, string? passwordFile)
     {
@@ -85,7 +88,7 @@ public static class ServerConfiguration
             .Concat(s_usualWords.Where(word => !own.ContainsKey(word.Key) && !added.ContainsKey(word.Key))));
     }
 
-    /// <summary>What a person added to primary_conninfo.</summary>
+    /// <summary>Returns the parameters that the administrator added to <c>primary_conninfo</c>.</summary>
     public static ValueMap<string> AddedWords(string file)
     {
         var words = ConnectionWords.Parse(ValueOf(file, "primary_conninfo"));
@@ -99,31 +102,31 @@ public static class ServerConfiguration
             && !word.Value.EndsWith(DataFolder.PasswordFile, StringComparison.Ordinal)));
     }
 
-    /// <summary>The password as a file of libpq's has it, for any server; empty where there is none.</summary>
+    /// <summary>Returns a libpq password file line with the replication password for any host, or empty if there is no
+    /// password.</summary>
     public static string PasswordLine(PostgresSettings settings) => settings.ReplicationPassword is not { } password ? ""
         : $"*:*:*:{Escaped(settings.ReplicationUser)}:{Escaped(password)}\n";
 
     private static string Escaped(string value) =>
         value.Replace("\\", "\\\\", StringComparison.Ordinal).Replace(":", "\\:", StringComparison.Ordinal);
 
-    /// <summary>The slot of a standby on its primary: letters, digits and underscores.</summary>
+    /// <summary>Returns the name of a standby's replication slot, using only lowercase letters, digits and
+    /// underscores.</summary>
     public static string SlotOf(string node) => SlotPrefix + string.Concat(node.ToLowerInvariant().Select(letter =>
         letter is (>= 'a' and <= 'z') or (>= '0' and <= '9') ? letter : '_'));
 
-    /// <summary>Begins the names of our slots.</summary>
+    /// <summary>The name prefix of the replication slots that the agent manages.</summary>
     public const string SlotPrefix = "ha_";
 
-    /// <summary>A condition for those of pg_replication_slots that are ours. An underscore of "like" would mean any
-    /// letter, and others keep slots, too.</summary>
+    /// <summary>An SQL condition that selects the agent's slots in <c>pg_replication_slots</c>. It avoids LIKE, where
+    /// the underscore is a wildcard that could match other applications' slots.</summary>
     public const string OwnSlots = $"starts_with(slot_name, '{SlotPrefix}') and slot_type = 'physical'";
 
-    /// <summary>The server's command line settings: what a standby needs so that it can be promoted at once, and an old
-    /// primary so that it can be rewound.</summary>
-    /// <remarks>Where wal_retrieve_retry_interval is at its default of 5 s, a standby that lost its primary a moment
-    /// ago sleeps that long before it lets itself be promoted.</remarks>
-    /// <param name="settings">Where the server is.</param>
-    /// <param name="node">Its node.</param>
-    /// <param name="commit">synchronous_commit; null to leave it to its configuration.</param>
+    /// <summary>Returns the server's command-line arguments, including the settings that allow a standby to be promoted
+    /// immediately and a former primary to be rewound.</summary>
+    /// <remarks>With the default <c>wal_retrieve_retry_interval</c> of 5 s, a standby that has just lost its primary
+    /// can sleep that long before it reacts to a promotion request.</remarks>
+    /// <param name="commit">The <c>synchronous_commit</c> value; null to use the server's configuration.</param>
     public static IReadOnlyList<string> StartArguments(PostgresSettings settings, string node, string? commit)
     {
         var arguments = new List<string>
@@ -145,7 +148,7 @@ public static class ServerConfiguration
         return arguments;
     }
 
-    /// <summary>Reads a file of lines such as NAME = 'value'; leaves out what is none.</summary>
+    /// <summary>Parses lines of the form NAME = 'value', ignoring all other lines.</summary>
     public static Dictionary<string, string> Environment(string file)
     {
         var values = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -162,11 +165,11 @@ public static class ServerConfiguration
         return values;
     }
 
-    // In a configuration file a quote is doubled, and so is a backslash.
+    // In a configuration file, quotes and backslashes are escaped by doubling them.
     private static string Quoted(string value) =>
         $"'{value.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("'", "''", StringComparison.Ordinal)}'";
 
-    // Of several lines the server takes the last.
+    // If a setting appears more than once, the last line wins, as it does in the server.
     private static string ValueOf(string file, string name)
     {
         var line = file.Split('\n').LastOrDefault(line =>

@@ -3,7 +3,8 @@ using Ha.Resources.Database;
 
 namespace Ha.Postgres;
 
-/// <summary>PostgreSQL's own programs, run as the server's account.</summary>
+/// <summary>Runs PostgreSQL's programs (pg_ctl, pg_rewind, pg_basebackup, postgres) under the server's
+/// account.</summary>
 internal sealed class ServerPrograms(PostgresSettings settings, ServerAccount account, DataFolder folder, string node)
 {
     private const string CopyName = "ha:copy";
@@ -17,7 +18,8 @@ internal sealed class ServerPrograms(PostgresSettings settings, ServerAccount ac
 
     private (DateTime? At, string Value) _commit;
 
-    /// <summary>Why data or programs cannot be used; empty where they can.</summary>
+    /// <summary>Checks that the data's version is supported and its binaries are installed. Returns an error message,
+    /// or empty if so.</summary>
     public string Missing()
     {
         if (folder.Version is { } major && ServerVersions.Refusal(major) is { Length: > 0 } refusal)
@@ -32,31 +34,33 @@ internal sealed class ServerPrograms(PostgresSettings settings, ServerAccount ac
                 ? $"; the data in {settings.Data} is of version {folder.Version}: install that, or set bindir" : "");
     }
 
-    /// <summary>Starts the server and does not wait until it is ready: it is nobody's child, so that it outlives
-    /// us.</summary>
-    /// <returns>Empty, or why it could not be started.</returns>
+    /// <summary>Launches the server without waiting for it to be ready. It is detached so that it survives a restart of
+    /// the daemon.</summary>
+    /// <returns>An error message, or empty on success.</returns>
     public async Task<string> Start(CancellationToken cancel)
     {
         account.MakeFolder(settings.SocketFolder, ForAll);
         if (ServerVersions.HasStatsFolder(folder.Version ?? 0)
             && await Setting("stats_temp_directory", cancel).ConfigureAwait(false) is ['/', ..] statistics)
         {
-            // On Debian it is in /run, which is empty after each boot; without it nothing is ever vacuumed by itself.
+            // On Debian this directory is under /run and disappears at each boot. Without it, autovacuum never runs.
             account.MakeFolder(statistics, OwnerOnly);
         }
 
         if (_commit.At != folder.ConfiguredAt)
         {
-            // Clients may wait for this start: the question is a process of its own, and its answer seldom changes.
+            // Cache the value until the configuration file changes. Reading it spawns a process, and clients may be
+            // waiting for this start.
             _commit = (folder.ConfiguredAt, await Setting("synchronous_commit", cancel).ConfigureAwait(false));
         }
 
         var commit = settings.Rule.Needed == 0 ? null : CommitChecks.Promised(_commit.Value);
 
-        // From here on nobody ends it in the middle: its server would go on, and not be seen yet.
+        // The launch is not cancelable after this point: the server would keep starting while the agent cannot yet find
+        // its process.
         cancel.ThrowIfCancellationRequested();
 
-        // pg_ctl gives these to a shell.
+        // pg_ctl passes these options to a shell, so they must be quoted.
         var options = string.Join(' ', ServerConfiguration.StartArguments(settings, node, commit).Select(word =>
             $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'"));
         return await Run(
@@ -65,8 +69,8 @@ internal sealed class ServerPrograms(PostgresSettings settings, ServerAccount ac
             folder.Environment(), s_startTimeout, CancellationToken.None).ConfigureAwait(false);
     }
 
-    /// <summary>Takes out of the data what the primary never had.</summary>
-    /// <returns>Empty, or why it could not be done.</returns>
+    /// <summary>Runs pg_rewind to remove changes that the primary never had.</summary>
+    /// <returns>An error message, or empty on success.</returns>
     public async Task<string> Rewind(string address, TimeSpan timeout, CancellationToken cancel)
     {
         string[] config = [];
@@ -76,7 +80,8 @@ internal sealed class ServerPrograms(PostgresSettings settings, ServerAccount ac
         }
         else if (settings.ConfigFile is not null)
         {
-            // It would recover the data by a server that looks for its configuration in the data folder.
+            // Run crash recovery here. This version of pg_rewind would run it with a server that expects its
+            // configuration in the data directory.
             config = ["--no-ensure-shutdown"];
             if (await Recover(timeout, cancel).ConfigureAwait(false) is { Length: > 0 } error)
             {
@@ -89,13 +94,11 @@ internal sealed class ServerPrograms(PostgresSettings settings, ServerAccount ac
             Password, timeout, cancel).ConfigureAwait(false);
     }
 
-    /// <summary>Takes a fresh copy of the primary and puts it in the place of the data; the old data is gone only when
-    /// the new is there.</summary>
-    /// <param name="address">Where the primary is.</param>
-    /// <param name="tablespaces">Folders that it has outside of its data folder.</param>
-    /// <param name="timeout">How long the copy may take.</param>
-    /// <param name="cancel">Ends it.</param>
-    /// <returns>Empty, or why it could not be done.</returns>
+    /// <summary>Takes a base backup of the primary and replaces the local data with it. The old data is deleted only
+    /// after the backup is complete.</summary>
+    /// <param name="address">The primary's host.</param>
+    /// <param name="tablespaces">The tablespace directories outside the data directory.</param>
+    /// <returns>An error message, or empty on success.</returns>
     public async Task<string> Clone(
         string address, IReadOnlyList<string> tablespaces, TimeSpan timeout, CancellationToken cancel)
     {
@@ -126,7 +129,8 @@ internal sealed class ServerPrograms(PostgresSettings settings, ServerAccount ac
         }
     }
 
-    // As the server would: from its files, without running. Empty where it does not say.
+    // Reads a setting from the configuration files with "postgres -C", without starting the server. Returns empty on
+    // failure.
     private async Task<string> Setting(string name, CancellationToken cancel)
     {
         var end = await account.Run(
@@ -143,7 +147,8 @@ internal sealed class ServerPrograms(PostgresSettings settings, ServerAccount ac
 
     private string[] Config => settings.ConfigFile is { } file ? ["-c", $"config_file={file}"] : [];
 
-    // By the node's name the primary would count a copy that is under way as a standby that has each row already.
+    // Uses a separate application_name. Under the node's name, the primary would count a running backup as a
+    // synchronous standby.
     private string Source(string address) => ServerConfiguration.ConnectionInfo(
         settings, CopyName, address, ServerConfiguration.AddedWords(folder.Settings), passwordFile: null);
 

@@ -4,14 +4,15 @@ using Ha.Resources.Database;
 
 namespace Ha.Postgres;
 
-/// <summary>Carries out a promotion: talks with everybody, gets what it lacks, commits the record, and only then lets
-/// the server accept writes.</summary>
+/// <summary>Promotes a PostgreSQL standby: polls the other nodes, fetches missing WAL, commits the new sync record, and
+/// only then enables writes.</summary>
 internal sealed class ServerPromotion : ICandidate
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_fetchTimeout = TimeSpan.FromSeconds(10);
 
-    // A standby that lost its primary a moment ago may sleep before it looks for the request: it is woken.
+    // A standby that has just lost its primary may be sleeping and miss the promotion request. After this delay it is
+    // woken by a signal.
     private static readonly TimeSpan s_pokeDelay = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(3);
 
@@ -19,7 +20,6 @@ internal sealed class ServerPromotion : ICandidate
     private readonly PromotionTalk _talk;
     private readonly TakeoverParts _parts;
 
-    /// <param name="scene">The server and what belongs to it.</param>
     public ServerPromotion(ServerScene scene)
     {
         _scene = scene;
@@ -49,8 +49,8 @@ internal sealed class ServerPromotion : ICandidate
     /// <inheritdoc cref="PromotionTalk.Prepare"/>
     public Task Prepare(CancellationToken cancel) => _talk.Prepare(cancel);
 
-    // Who answers follows this standby from then on: one that finds no slot of its own waits before it tries again, and
-    // clients wait with it.
+    // Create the replication slots early, because nodes that answer the poll start replicating from this standby. A
+    // node that finds no slot waits before retrying, which would delay client commits.
     async Task<bool> ICandidate.LetGo(CancellationToken cancel)
     {
         var isFree = await _scene.LetGo(cancel).ConfigureAwait(false);
@@ -62,10 +62,8 @@ internal sealed class ServerPromotion : ICandidate
         return isFree;
     }
 
-    /// <summary>Promotes.</summary>
-    /// <param name="limit">How long it may take.</param>
-    /// <param name="cancel">Ends it.</param>
-    /// <returns>The list that the server obeys, or why it was not promoted.</returns>
+    /// <summary>Promotes the server.</summary>
+    /// <returns>The list of synchronous standbys in effect, or null and an error message.</returns>
     public async Task<(SyncList? List, string Error)> Run(TimeSpan limit, CancellationToken cancel)
     {
         var facts = _scene.Facts;
@@ -96,7 +94,8 @@ internal sealed class ServerPromotion : ICandidate
             return (null, error.Length > 0 ? $"the promotion could not be committed: {error}" : listed);
         }
 
-        // Known before the promotion is: the engine would take the place away again for a standby with a higher score.
+        // Publish the primary's score before the promotion is reported. Otherwise the scheduler would move the role to
+        // a standby with a higher score.
         _parts.Committed();
         var scoring = facts.Score(PromotionScoreMachine.Primary, cancel);
         error = await Promote(limit, cancel).ConfigureAwait(false);
@@ -111,8 +110,9 @@ internal sealed class ServerPromotion : ICandidate
         return (list, "");
     }
 
-    /// <summary>A standby has the list already with which it would begin as a primary: to a standby it means nothing,
-    /// and a promotion need not wait until all processes of the server have read it.</summary>
+    /// <summary>Presets <c>synchronous_standby_names</c> on a standby to the value it would need as primary. The
+    /// setting has no effect on a standby, and a promotion then need not wait for all server processes to reload
+    /// it.</summary>
     public void KeepList(ServerLook look)
     {
         var cluster = _scene.Facts.Cluster;
@@ -129,10 +129,12 @@ internal sealed class ServerPromotion : ICandidate
         _scene.Configure(("synchronous_standby_names", list.Text));
     }
 
-    /// <summary>What can wait until clients are let in: takes the question back.</summary>
+    /// <summary>Withdraws this node's promotion poll. This is deferred until after the promotion so that it does not
+    /// delay clients.</summary>
     public Task<string> TakeBack(CancellationToken cancel) => _scene.Facts.Ask(null, cancel);
 
-    // From another standby: nobody is primary, and what it has may be acknowledged.
+    // Streams the missing WAL from another standby. There is no primary at this point, and that WAL may contain
+    // acknowledged commits.
     async Task<string> ICandidate.Fetch(PromotionAnswer.After after, CancellationToken cancel)
     {
         var cluster = _scene.Facts.Cluster;
@@ -169,7 +171,7 @@ internal sealed class ServerPromotion : ICandidate
         }
     }
 
-    // The list must stand before the first client can write.
+    // Waits until the new synchronous_standby_names is in effect, which must happen before the first client can write.
     private async Task<string> Listed(SyncList list, TimeSpan limit, CancellationToken cancel)
     {
         if (await _scene.Session(cancel).ConfigureAwait(false) is not { } session)

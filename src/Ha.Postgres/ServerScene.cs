@@ -6,11 +6,12 @@ using Npgsql;
 
 namespace Ha.Postgres;
 
-/// <summary>One server on this host and all that is needed to work with it.</summary>
+/// <summary>The local PostgreSQL server: its settings, process, data directory and SQL connection, and the basic
+/// operations on them.</summary>
 internal sealed class ServerScene : IDisposable
 {
-    // What is left of a limit for a server that does not end by itself: the kernel takes seconds to clear up much
-    // memory.
+    // The part of a stop timeout that is reserved for killing the server. The kernel can take seconds to free a large
+    // amount of memory.
     private static readonly TimeSpan s_killTime = TimeSpan.FromSeconds(10);
 
     private readonly SemaphoreSlim _opening = new(1, 1);
@@ -45,7 +46,7 @@ internal sealed class ServerScene : IDisposable
 
     public ServerPrograms Programs { get; private set; }
 
-    /// <summary>These settings are valid from now on: of the same data folder and account.</summary>
+    /// <summary>Switches to new settings, which must have the same data directory and account.</summary>
     [MemberNotNull(nameof(Settings), nameof(Folder), nameof(Programs))]
     public void Take(PostgresSettings settings)
     {
@@ -57,16 +58,18 @@ internal sealed class ServerScene : IDisposable
         }
     }
 
-    /// <summary>What the server said last; null since it does not run.</summary>
+    /// <summary>The most recently queried status, or null if the server has not responded since it was last
+    /// stopped.</summary>
     public ServerLook? Last { get; private set; }
 
-    /// <summary>How long it has not answered.</summary>
+    /// <summary>The time since the server last responded to a status query.</summary>
     public TimeSpan Silence => Time.GetElapsedTime(_lookedAt);
 
-    /// <summary>Why it let nobody in the last time.</summary>
+    /// <summary>The reason why the most recent failed connection attempt failed.</summary>
     public string Refusal { get; private set; } = "the server does not answer";
 
-    /// <summary>The open connection; a new one where there is none. Null while the server lets nobody in.</summary>
+    /// <summary>Returns the shared connection, opening it if necessary. Returns null if the server does not accept
+    /// connections.</summary>
     public async Task<ServerSession?> Session(CancellationToken cancel)
     {
         if (_session is { } open)
@@ -90,7 +93,7 @@ internal sealed class ServerScene : IDisposable
         }
     }
 
-    /// <summary>Asks the server how it is; null where it does not say.</summary>
+    /// <summary>Queries the server's status. Returns null if the query fails.</summary>
     public async Task<ServerLook?> Look(CancellationToken cancel)
     {
         if (await Session(cancel).ConfigureAwait(false) is not { } session)
@@ -111,8 +114,8 @@ internal sealed class ServerScene : IDisposable
         }
     }
 
-    /// <summary>Grows with each transaction that wrote and has ended: the server numbers them. Null where it does not
-    /// say.</summary>
+    /// <summary>Returns a counter, based on transaction IDs, that increases as writing transactions complete. Returns
+    /// null if the query fails.</summary>
     public async Task<long?> Completed()
     {
         try
@@ -128,7 +131,8 @@ internal sealed class ServerScene : IDisposable
         }
     }
 
-    /// <summary>The server is gone, or another will come: what it said counts no more.</summary>
+    /// <summary>Closes the connection and discards the cached status, because the server has exited or is being
+    /// restarted.</summary>
     public void Forget()
     {
         Drop();
@@ -136,11 +140,11 @@ internal sealed class ServerScene : IDisposable
         _lookedAt = Time.GetTimestamp();
     }
 
-    /// <summary>The server was promoted: that is known without another look.</summary>
+    /// <summary>Marks the cached status as primary after a promotion, without querying the server again.</summary>
     public void SayPromoted() => Last = Last is { } look ? look with { IsPrimary = true } : null;
 
-    /// <summary>Gives the server these settings. It reads them again only where they may be new to it: that keeps each
-    /// of its processes busy.</summary>
+    /// <summary>Writes settings to <c>postgresql.auto.conf</c>. The server is reloaded only if it may not have read
+    /// them yet, because a reload costs time in every server process.</summary>
     public void Configure(params IReadOnlyList<(string Name, string? Value)> values)
     {
         const int hangUp = 1;
@@ -149,7 +153,8 @@ internal sealed class ServerScene : IDisposable
             _configured = 0;
         }
 
-        // One that was on its way up may have read what was there before.
+        // Reload each new server process once even if the file is unchanged, because it may have read an older version
+        // while starting.
         if (Process.IsAlive() && Process.Id != _configured)
         {
             Process.Signal(hangUp);
@@ -157,16 +162,17 @@ internal sealed class ServerScene : IDisposable
         }
     }
 
-    /// <summary>Lets a standby follow the server at this address, or nobody (null), and gives it more
-    /// settings.</summary>
+    /// <summary>Points the standby at the given address, or disconnects it if the address is null, and applies any
+    /// additional settings.</summary>
     public void Follow(string? address, params IReadOnlyList<(string Name, string? Value)> more)
     {
         Folder.KeepPassword();
         Configure([.. ServerConfiguration.Following(Folder.Settings, Settings, Facts.Cluster.Self, address), .. more]);
     }
 
-    /// <summary>Lets commits wait for standbys where they shall, also on a server that somebody else started.</summary>
-    /// <returns>What a person should know while they do not; empty for nothing.</returns>
+    /// <summary>Turns <c>synchronous_commit</c> on if the resource requires synchronous replication and the current
+    /// value is weaker. This also covers a server that was started outside the cluster.</summary>
+    /// <returns>A warning while commits do not wait for standbys, otherwise empty.</returns>
     public string KeepCommits(ServerLook look)
     {
         if (Settings.Rule.Needed == 0 || CommitChecks.IsPromised(look.Commit))
@@ -178,7 +184,8 @@ internal sealed class ServerScene : IDisposable
         return $"ACKNOWLEDGES WITHOUT A COPY: synchronous_commit is {look.Commit}";
     }
 
-    /// <summary>How far this node's data reaches; null where that cannot be said now.</summary>
+    /// <summary>Returns this node's WAL position for a promotion poll, or null if it cannot be determined at the
+    /// moment.</summary>
     public async Task<DataReport?> Report(CancellationToken cancel)
     {
         var self = Facts.Cluster.Self;
@@ -200,17 +207,19 @@ internal sealed class ServerScene : IDisposable
         };
     }
 
-    /// <summary>Given when this standby lets go of its primary for somebody else's promotion.</summary>
+    /// <summary>The promise to stay disconnected from the old primary, given when this standby detaches for a
+    /// promotion.</summary>
     public StandbyPromise Promise { get; }
 
-    /// <summary>That promise still holds.</summary>
+    /// <summary>True while the server must stay disconnected from the old primary because of a promotion
+    /// poll.</summary>
     public bool IsPromised => Promise.Holds(Facts.Record?.Primary);
 
-    /// <summary>There may be replication slots here that only a primary needs.</summary>
+    /// <summary>True if the server may still have replication slots, which only a primary needs.</summary>
     public bool HasSlots { get; set; } = true;
 
-    /// <summary>Lets go of the primary, if this is a standby that runs: after that its log does not grow.</summary>
-    /// <returns>False where it still receives.</returns>
+    /// <summary>Disconnects a running standby from its primary, so that its WAL position no longer advances.</summary>
+    /// <returns>False if the standby may still be receiving.</returns>
     public async Task<bool> LetGo(CancellationToken cancel)
     {
         if (!Process.IsAlive() || await Session(cancel).ConfigureAwait(false) is not { } session)
@@ -223,7 +232,8 @@ internal sealed class ServerScene : IDisposable
         var began = Time.GetTimestamp();
         try
         {
-            // A receiver that ended is not begun again once the server has read that there is no primary.
+            // Wait for both conditions: once the server has loaded the empty primary_conninfo, it does not restart a
+            // WAL receiver that has exited.
             while (!await session.Is(
                 "select not pg_is_in_recovery() or (current_setting('primary_conninfo') = '' and not exists "
                 + "(select from pg_stat_get_wal_receiver() where pid is not null))", cancel).ConfigureAwait(false))
@@ -245,11 +255,11 @@ internal sealed class ServerScene : IDisposable
         }
     }
 
-    /// <summary>Ends the server: asks it, and kills it when nearly all of the time is over. To write all that is in its
-    /// memory can take a busy one minutes; one that is killed must recover, and its data may have to be
-    /// rewound.</summary>
-    /// <param name="limit">How long it may take in all.</param>
-    /// <returns>False where a process cannot be ended.</returns>
+    /// <summary>Requests a fast shutdown, and kills the server only when the time limit is nearly used up. A busy
+    /// server can take minutes to flush its buffers, but a killed one needs crash recovery and possibly
+    /// pg_rewind.</summary>
+    /// <param name="limit">The total time allowed.</param>
+    /// <returns>False if a process could not be killed.</returns>
     public async Task<bool> End(TimeSpan limit)
     {
         const int interrupt = 2;
@@ -259,7 +269,8 @@ internal sealed class ServerScene : IDisposable
         var began = Time.GetTimestamp();
         while (!Process.Find() && Process.IsBegun() && Time.GetElapsedTime(began) < limit / 2)
         {
-            // One that was started a moment ago would be there when all others believe that it is not.
+            // Wait for a server that is still being launched. Otherwise it would come up after the cluster has recorded
+            // it as stopped.
             await Task.Delay(TimeSpan.FromMilliseconds(2), Time).ConfigureAwait(false);
         }
 
@@ -287,7 +298,8 @@ internal sealed class ServerScene : IDisposable
         Process.Dispose();
     }
 
-    /// <summary>What goes wrong with a server is expected to.</summary>
+    /// <summary>True if the exception is an expected failure of the server or its connection rather than a
+    /// bug.</summary>
     public static bool IsExpected(Exception e) => e is NpgsqlException or IOException or TimeoutException
         or InvalidOperationException or ObjectDisposedException or System.Net.Sockets.SocketException;
 
@@ -313,7 +325,8 @@ internal sealed class ServerScene : IDisposable
                 return true;
             }
 
-            // Once all is written only standbys are waited for. The title of a sender says how far it is.
+            // After the shutdown checkpoint, the server waits only for its standbys. A WAL sender's process title shows
+            // its progress, so an unchanged title means a stalled standby.
             if (drain is { } last ? Time.GetElapsedTime(last.At) > Settings.DrainTimeout
                 : Folder.Control().Control is { IsAtRest: true })
             {
@@ -333,7 +346,8 @@ internal sealed class ServerScene : IDisposable
         return true;
     }
 
-    // All is written, and the standbys have it. What is left turns clients away, and does not end while they come.
+    // True once the shutdown checkpoint is written and the WAL senders have exited. The remaining processes only reject
+    // clients, and do not exit as long as new clients keep connecting.
     private bool IsPrimaryAtRest() => Folder.Control().Control is { State: DataState.PrimaryAtRest }
         && !Process.HasChild("checkpointer", "walsender", "archiver");
 

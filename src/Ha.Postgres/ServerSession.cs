@@ -5,19 +5,19 @@ using Npgsql;
 
 namespace Ha.Postgres;
 
-/// <summary>What a server says of itself.</summary>
-/// <param name="IsPrimary">It accepts writes.</param>
-/// <param name="Lsn">How far its log reaches: what it has written to disk, or has received.</param>
-/// <param name="SystemId">Identity of its data.</param>
-/// <param name="SyncNames">Its list of synchronous standbys.</param>
-/// <param name="IsStreaming">It receives from a primary.</param>
-/// <param name="Standbys">Who receives from it: name, state, how far.</param>
-/// <param name="Commit">Its synchronous_commit, as far as this connection sees it.</param>
+/// <summary>A snapshot of a PostgreSQL server's replication state.</summary>
+/// <param name="IsPrimary">True if the server is not in recovery.</param>
+/// <param name="Lsn">The flushed WAL position of a primary, or the received position of a standby.</param>
+/// <param name="SystemId">The system identifier.</param>
+/// <param name="SyncNames">The value of <c>synchronous_standby_names</c>.</param>
+/// <param name="IsStreaming">True if its WAL receiver is streaming.</param>
+/// <param name="Standbys">The name, state and flush position of each connected standby.</param>
+/// <param name="Commit">The value of <c>synchronous_commit</c> in the agent's session.</param>
 internal sealed record ServerLook(
     bool IsPrimary, ulong Lsn, ulong SystemId, string SyncNames, bool IsStreaming,
     ValueList<(string Name, string State, ulong Flushed)> Standbys, string Commit);
 
-/// <summary>The open connection to the server on this host.</summary>
+/// <summary>An SQL connection to the local PostgreSQL server. It runs one statement at a time.</summary>
 internal sealed class ServerSession : IDisposable
 {
     private const string LookText =
@@ -33,8 +33,8 @@ internal sealed class ServerSession : IDisposable
 
     private ServerSession(NpgsqlConnection connection) => _connection = connection;
 
-    /// <summary>Connects by the local socket, as the server's own account.</summary>
-    /// <exception cref="NpgsqlException">The server does not let us in, or is not ready.</exception>
+    /// <summary>Connects through the Unix socket as the server's own account.</summary>
+    /// <exception cref="NpgsqlException">The server rejects the login or is not ready.</exception>
     public static Task<ServerSession> Open(PostgresSettings settings, ServerAccount account, string purpose)
     {
         var source = new NpgsqlDataSourceBuilder(new NpgsqlConnectionStringBuilder
@@ -53,7 +53,7 @@ internal sealed class ServerSession : IDisposable
         return account.As(() => new ServerSession(source.OpenConnection()));
     }
 
-    /// <summary>Looks at the server.</summary>
+    /// <summary>Queries the server's status.</summary>
     public async Task<ServerLook> Look(CancellationToken cancel)
     {
         using var turn = await Turn(cancel).ConfigureAwait(false);
@@ -70,7 +70,7 @@ internal sealed class ServerSession : IDisposable
             standbys, reader.GetString(6));
     }
 
-    /// <summary>Asks for one truth value.</summary>
+    /// <summary>Runs a query that returns a single boolean.</summary>
     public async Task<bool> Is(string text, CancellationToken cancel)
     {
         using var turn = await Turn(cancel).ConfigureAwait(false);
@@ -78,7 +78,7 @@ internal sealed class ServerSession : IDisposable
         return await command.ExecuteScalarAsync(CancellationToken.None).ConfigureAwait(false) is true;
     }
 
-    /// <summary>Asks for one text; empty for null.</summary>
+    /// <summary>Runs a query that returns a single string. Returns empty for NULL.</summary>
     public async Task<string> Text(string text, CancellationToken cancel)
     {
         using var turn = await Turn(cancel).ConfigureAwait(false);
@@ -86,7 +86,7 @@ internal sealed class ServerSession : IDisposable
         return await command.ExecuteScalarAsync(CancellationToken.None).ConfigureAwait(false) as string ?? "";
     }
 
-    /// <summary>Asks for one number.</summary>
+    /// <summary>Runs a query that returns a single bigint. Returns 0 for NULL.</summary>
     public async Task<long> Number(string text, CancellationToken cancel)
     {
         using var turn = await Turn(cancel).ConfigureAwait(false);
@@ -95,10 +95,8 @@ internal sealed class ServerSession : IDisposable
             ? number : 0;
     }
 
-    /// <summary>Does something.</summary>
-    /// <param name="text">What.</param>
-    /// <param name="timeout">How long it may take.</param>
-    /// <param name="cancel">Ends the waiting for our turn.</param>
+    /// <summary>Executes SQL statements.</summary>
+    /// <param name="cancel">Cancels only the wait for the connection to become free.</param>
     public async Task Do(string text, TimeSpan timeout, CancellationToken cancel)
     {
         using var turn = await Turn(cancel).ConfigureAwait(false);
@@ -109,7 +107,7 @@ internal sealed class ServerSession : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() =>
-        // Saying good-bye may wait for a server that does not answer: on a thread that nobody else needs.
+        // Closing can block on an unresponsive server, so it runs on a dedicated thread.
         _ = Task.Factory.StartNew(
             _connection.Dispose, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 

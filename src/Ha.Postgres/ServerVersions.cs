@@ -2,24 +2,25 @@ using System.Globalization;
 
 namespace Ha.Postgres;
 
-/// <summary>What differs between PostgreSQL's major versions, as far as this agent must know it. A version that is not
-/// here is refused by name.</summary>
+/// <summary>The supported PostgreSQL major versions and the differences between them that matter to the agent. Other
+/// versions are rejected with an error.</summary>
 public static class ServerVersions
 {
-    /// <summary>The oldest: the ones before cannot change their primary without a restart.</summary>
+    /// <summary>The oldest supported major version. Earlier versions cannot change <c>primary_conninfo</c> without a
+    /// restart.</summary>
     public const int Oldest = 13;
 
-    /// <summary>The newest whose control file is known.</summary>
+    /// <summary>The newest major version whose control file format is known.</summary>
     public const int Newest = 18;
 
-    // From here on pg_rewind finds a configuration file that is not in the data folder.
+    // The first version whose pg_rewind accepts a configuration file outside the data directory.
     private const int RewindsWithConfig = 15;
 
-    // Until here the server keeps its statistics in files, in a folder that somebody must have made.
+    // The last version that keeps statistics in files, in a directory that must already exist.
     private const int LastWithStatsFolder = 14;
 
-    /// <summary>Versions of the control file, by major version. Source: src/include/catalog/pg_control.h of
-    /// each.</summary>
+    /// <summary>Returns the control file version of a major version. Source: src/include/catalog/pg_control.h of each
+    /// release.</summary>
     public static int ControlVersionOf(int major) => major switch
     {
         18 => 1800,
@@ -27,21 +28,22 @@ public static class ServerVersions
         _ => 1300,
     };
 
-    /// <summary>Why data of this version cannot be used; empty where it can.</summary>
+    /// <summary>Returns the reason why data of this major version is unsupported, or empty if it is
+    /// supported.</summary>
     public static string Refusal(int major) => major is >= Oldest and <= Newest ? ""
         : major == 0 ? "its PG_VERSION is no number"
         : string.Create(
             CultureInfo.InvariantCulture,
             $"it is of PostgreSQL {major}; ha:postgresql knows {Oldest} to {Newest}{(major < Oldest ? ": upgrade it (pg_upgrade)" : "")}");
 
-    /// <summary>pg_rewind may be given the configuration file.</summary>
+    /// <summary>True if this version's pg_rewind supports <c>--config-file</c>.</summary>
     public static bool CanRewindWithConfig(int major) => major >= RewindsWithConfig;
 
-    /// <summary>The server wants the folder of stats_temp_directory to be there.</summary>
+    /// <summary>True if this version needs its <c>stats_temp_directory</c> to exist.</summary>
     public static bool HasStatsFolder(int major) => major <= LastWithStatsFolder;
 
-    /// <summary>Folder of the programs for data of this version, as Debian, PostgreSQL's own packages for Red Hat, and
-    /// Red Hat itself have it; for the newest that is there where there is no data.</summary>
+    /// <summary>Returns the binary directory for a major version, searching the locations of Debian's packages, the
+    /// PGDG RPMs and Red Hat's own packages. If the version is null, uses the newest one installed.</summary>
     public static string ProgramsOf(int? major)
     {
         int[] versions = major is { } known ? [known] : [.. Enumerable.Range(Oldest, Newest - Oldest + 1).Reverse()];

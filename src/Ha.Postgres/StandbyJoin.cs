@@ -3,22 +3,23 @@ using Ha.Resources.Database;
 
 namespace Ha.Postgres;
 
-/// <summary>Brings a server to where it follows the primary, and keeps it there.</summary>
+/// <summary>Makes the local server a standby of the current primary, by rewinding or cloning if necessary, and keeps it
+/// replicating.</summary>
 internal sealed class StandbyJoin(ServerScene scene)
 {
     private static readonly TimeSpan s_asideAfter = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan s_jobTimeout = TimeSpan.FromHours(12);
     private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(5);
 
-    // How long an old primary leaves its place to a standby before it starts by itself.
+    // How long a former primary delays its restart, to give a standby time to be promoted instead.
     private static readonly TimeSpan s_heirPatience = TimeSpan.FromSeconds(5);
 
-    // A standby that finds its new primary a moment too early sleeps for up to 5 s before it looks again
-    // (wal_retrieve_retry_interval), and the first commits wait with it: it is woken until it follows.
+    // A standby that tries its new primary slightly too early sleeps for up to 5 s (wal_retrieve_retry_interval), which
+    // would block the first commits. It is therefore woken at this interval until it streams.
     private static readonly TimeSpan s_wakeInterval = TimeSpan.FromMilliseconds(30);
     private static readonly TimeSpan s_wakeFor = TimeSpan.FromSeconds(15);
 
-    // A server that was begun has no lock file for a while, and is not there to be seen.
+    // How long a newly launched server may take to create its lock file, without which the agent may not find it.
     private static readonly TimeSpan s_appearTimeout = TimeSpan.FromSeconds(2);
 
     private long _begunAt;
@@ -33,7 +34,7 @@ internal sealed class StandbyJoin(ServerScene scene)
     private Task<ReplicationAnswer>? _probe;
     private string _trouble = "";
 
-    /// <summary>A fresh beginning.</summary>
+    /// <summary>Resets the join state, after a start or a demotion.</summary>
     public void Begin()
     {
         (_streamedAt, _failedAt, _rewindFailed, _isAside, _rewinds) = (scene.Time.GetTimestamp(), 0, false, false, 0);
@@ -41,10 +42,11 @@ internal sealed class StandbyJoin(ServerScene scene)
         (_begunAt, _startedAt) = (scene.Time.GetTimestamp(), 0);
     }
 
-    /// <summary>What stands in its way, or soon will, as a full disk; empty for nothing.</summary>
+    /// <summary>The reason why the server cannot replicate, or a warning such as a nearly full disk. Empty if there is
+    /// no problem.</summary>
     public string Trouble => _trouble.Length > 0 ? _trouble : scene.Folder.Space();
 
-    /// <summary>What would be done now.</summary>
+    /// <summary>Returns the next step for joining the cluster, without performing it.</summary>
     public JoinStep Plan()
     {
         var record = scene.Facts.Record;
@@ -58,13 +60,14 @@ internal sealed class StandbyJoin(ServerScene scene)
             IsPrimaryUp: primary is not null, fork, _rewindFailed, _isAside,
             scene.Facts.HasHeirs && scene.Time.GetElapsedTime(_begunAt) < s_heirPatience)
         {
-            // Where a person rewinds, he is told at once.
+            // With rejoin = none the administrator rewinds manually, so report that need without waiting for the
+            // primary's checkpoint.
             IsPrimaryReady = primary is { IsReady: true } || scene.Settings.Rejoin == "none",
         });
     }
 
-    /// <summary>One round: starts, rewinds or clones a server that does not run.</summary>
-    /// <returns>Empty, or why it could not be done.</returns>
+    /// <summary>Runs one reconcile pass for a server that is not running: starts, rewinds or clones it.</summary>
+    /// <returns>An error message, or empty on success.</returns>
     public async Task<string> Step(CancellationToken cancel)
     {
         if ((_failedAt != 0 && scene.Time.GetElapsedTime(_failedAt) < s_retryInterval)
@@ -78,7 +81,8 @@ internal sealed class StandbyJoin(ServerScene scene)
         if (step is JoinStep.Rewind or JoinStep.Clone && scene.Facts.Record is { } known
             && scene.Facts.PrimaryAt(known.Primary) is not null)
         {
-            // Nothing is begun that a server which lets nobody in would end in the middle.
+            // Check first that the primary accepts replication connections, so that the rewind or clone does not fail
+            // halfway.
             var answer = await ReplicationProbe.Ask(scene.Settings, address, from: null, cancel).ConfigureAwait(false);
             if (TroubleOf(known.Primary, answer) is { Length: > 0 } trouble)
             {
@@ -101,8 +105,8 @@ internal sealed class StandbyJoin(ServerScene scene)
         return _trouble;
     }
 
-    /// <summary>One round of a standby that runs: it follows whoever is primary.</summary>
-    /// <returns>True when it cannot follow with its data, and was stopped.</returns>
+    /// <summary>Runs one reconcile pass for a running standby, keeping it pointed at the current primary.</summary>
+    /// <returns>True if the server was stopped because it cannot replicate with its current data.</returns>
     public async Task<bool> Follow(ServerLook look, CancellationToken cancel)
     {
         var (facts, self) = (scene.Facts, scene.Facts.Cluster.Self);
@@ -114,7 +118,8 @@ internal sealed class StandbyJoin(ServerScene scene)
 
         if (scene.HasSlots && await scene.Session(cancel).ConfigureAwait(false) is { } session)
         {
-            // Slots of the time when it was primary, or was to be, would keep its log for ever.
+            // Drop the slots left from when this server was a primary or a promotion candidate. They would retain WAL
+            // forever.
             const string own = $"from pg_replication_slots where {ServerConfiguration.OwnSlots}";
             await session.Do(
                 $"select pg_drop_replication_slot(slot_name) {own} and not active", TimeSpan.FromSeconds(5), cancel)
@@ -134,14 +139,15 @@ internal sealed class StandbyJoin(ServerScene scene)
             return false;
         }
 
-        // Of a primary that is lost this data may be all there is left.
+        // Do not rewind or clone: if the primary is lost, this data may be the only remaining copy.
         if (facts.PrimaryAt(record.Primary) is not { IsReady: true } || !facts.Cluster.Members.Contains(record.Primary))
         {
             _streamedAt = scene.Time.GetTimestamp();
             return false;
         }
 
-        // On a full disk it is the log that has no room; a rewind or a copy would need more of it.
+        // Do not rewind or clone on a full disk. The standby is merely out of space for WAL, and either would need even
+        // more.
         if (scene.Time.GetElapsedTime(_streamedAt) < s_asideAfter || scene.Folder.Space().Length > 0
             || await IsReplaying(cancel).ConfigureAwait(false)
             || await Refusal(record.Primary, look, cancel).ConfigureAwait(false) is not { } refusal)
@@ -162,16 +168,16 @@ internal sealed class StandbyJoin(ServerScene scene)
         return true;
     }
 
-    // A standby first replays what it has and what is in the archive, at its own pace, or as late as it was told to;
-    // only then does it ask the primary. The process that replays says when it has no more, and waits.
+    // A standby first replays its local and archived WAL, which may be slow or deliberately delayed, and only then
+    // connects to the primary. The startup process's wait event shows when it has run out of WAL.
     private async Task<bool> IsReplaying(CancellationToken cancel) =>
         await scene.Session(cancel).ConfigureAwait(false) is not { } session
         || !await session.Is(
             "select exists (select from pg_stat_activity where backend_type = 'startup' "
             + "and wait_event in ('RecoveryRetrieveRetryInterval', 'RecoveryWalStream'))", cancel).ConfigureAwait(false);
 
-    // The primary's word that it cannot go on from where this log ends; null where it can, or has not answered yet.
-    // Asked beside the rounds: a promotion does not wait for a server that is silent.
+    // Returns the primary's error if it cannot stream from this standby's position; null if it can or has not responded
+    // yet. The probe runs in the background so that an unresponsive primary does not delay a promotion.
     private async Task<ReplicationAnswer.NoLog?> Refusal(string primary, ServerLook look, CancellationToken cancel)
     {
         _probe ??= ReplicationProbe.Ask(
@@ -206,11 +212,12 @@ internal sealed class StandbyJoin(ServerScene scene)
         _ => "",
     };
 
-    /// <summary>Another node was promoted, and the server does not look for it yet.</summary>
+    /// <summary>True if the standby must be pointed at the current primary, because another node was promoted or a
+    /// promotion poll has ended.</summary>
     public bool IsAstray => !scene.IsPromised
         && (_promises != scene.Promise.Count || _pointed != scene.Facts.Record?.Primary);
 
-    /// <summary>Lets the server look for the present primary.</summary>
+    /// <summary>Configures the standby to replicate from the current primary.</summary>
     public void Point()
     {
         if (_promises != scene.Promise.Count)
@@ -223,7 +230,8 @@ internal sealed class StandbyJoin(ServerScene scene)
         scene.Follow(
             primary is null || primary == self ? null : facts.Cluster.AddressOf(primary),
             ("primary_slot_name", ServerConfiguration.SlotOf(self)),
-            // Here and not on the command line: pg_rewind starts the server itself, and wants to find it so.
+            // Set in the file rather than on the command line, because pg_rewind starts the server itself and requires
+            // this setting.
             ("wal_log_hints", "on"));
         if (_pointed != primary)
         {
@@ -236,8 +244,9 @@ internal sealed class StandbyJoin(ServerScene scene)
         }
     }
 
-    /// <summary>Follows a standby that is about to be promoted: it then goes on with the new primary in a few
-    /// milliseconds, where a fresh connection takes a tenth of a second, for which its clients would wait.</summary>
+    /// <summary>Starts replicating from the standby that is about to be promoted. Streaming then continues within
+    /// milliseconds of the promotion, whereas a new connection would make the new primary's clients wait about 100
+    /// ms.</summary>
     public void Lean(string candidate)
     {
         scene.Follow(
@@ -246,7 +255,7 @@ internal sealed class StandbyJoin(ServerScene scene)
         _ = Wake(() => scene.IsPromised, after: 0);
     }
 
-    // Until the server follows on a later timeline than this.
+    // Repeatedly wakes the startup process until the server streams on a timeline later than the given one.
     private async Task Wake(Func<bool> isWanted, long after)
     {
         var began = scene.Time.GetTimestamp();
@@ -268,7 +277,7 @@ internal sealed class StandbyJoin(ServerScene scene)
                     scene.Process.WakeStartup();
                 }
 
-                // Seldom where it takes long: each look that fails is a line in the server's log.
+                // Back off over time, because each failed connection attempt adds a line to the server log.
                 var pause = s_wakeInterval + (scene.Time.GetElapsedTime(began) / 20);
                 await Task.Delay(pause, scene.Time).ConfigureAwait(false);
             }

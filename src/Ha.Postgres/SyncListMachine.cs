@@ -4,18 +4,19 @@ using Ha.Resources.Database;
 
 namespace Ha.Postgres;
 
-/// <summary>A list of synchronous standbys as the primary obeys it: any <paramref name="Needed"/> of them.</summary>
+/// <summary>A value of <c>synchronous_standby_names</c>: each commit waits for any <paramref name="Needed"/> of the
+/// <paramref name="Voters"/>.</summary>
 public sealed record SyncList(ValueList<string> Voters, int Needed)
 {
-    /// <summary>Nobody is waited for.</summary>
+    /// <summary>The empty list, with which commits wait for no standby.</summary>
     public static readonly SyncList None = new([], 0);
 
-    /// <summary>As synchronous_standby_names has it: ANY 1 ("n2","n3").</summary>
+    /// <summary>The list in the syntax of <c>synchronous_standby_names</c>, such as <c>ANY 1 ("n2","n3")</c>.</summary>
     public string Text => Needed == 0 || Voters.IsEmpty
         ? ""
         : string.Create(CultureInfo.InvariantCulture, $"ANY {Needed} ({string.Join(',', Voters.Select(Quoted))})");
 
-    /// <summary>Reads what <see cref="Text"/> writes; nobody where it is anything else.</summary>
+    /// <summary>Parses the format of <see cref="Text"/>. Returns <see cref="None"/> for any other text.</summary>
     public static SyncList Parse(string text)
     {
         if (text.Split(' ', 3) is not ["ANY", var number, ['(', .., ')'] names]
@@ -27,7 +28,7 @@ public sealed record SyncList(ValueList<string> Voters, int Needed)
         var voters = new List<string>();
         for (var at = 1; at < names.Length && names[at] == '"'; at++)
         {
-            // A quote that is doubled belongs to the name.
+            // A doubled quote is an escaped quote within the name.
             var begin = ++at;
             while (at < names.Length && (names[at] != '"' || names[(at + 1)..].StartsWith('"')))
             {
@@ -44,64 +45,63 @@ public sealed record SyncList(ValueList<string> Voters, int Needed)
     private static string Quoted(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 }
 
-/// <summary>What is wanted of a list.</summary>
-/// <param name="Needed">Standbys that shall have a transaction before it is acknowledged.</param>
-/// <param name="GoesOnAlone">With fewer standbys than that the primary promises less instead of waiting, and says
-/// so.</param>
+/// <summary>The configured requirement for synchronous replication.</summary>
+/// <param name="Needed">The number of standbys that must have a transaction before it is acknowledged.</param>
+/// <param name="GoesOnAlone">True if, with too few standbys, the primary continues with fewer copies and a warning
+/// instead of blocking commits.</param>
 public sealed record SyncRule(int Needed, bool GoesOnAlone);
 
-/// <summary>A standby as the primary sees it.</summary>
-/// <param name="Node">Its node.</param>
-/// <param name="IsStreaming">It streams, and its node is a member.</param>
-/// <param name="Flushed">How far it has written the log to disk.</param>
+/// <summary>The primary's view of a connected standby.</summary>
+/// <param name="IsStreaming">True if the standby is streaming and its node is a cluster member.</param>
+/// <param name="Flushed">The LSN up to which the standby has flushed WAL.</param>
 public sealed record StandbySeen(string Node, bool IsStreaming, ulong Flushed);
 
-/// <summary>What a primary knows when it looks after its list.</summary>
-/// <param name="Self">The primary.</param>
-/// <param name="Rule">What is wanted.</param>
-/// <param name="Record">What is committed.</param>
-/// <param name="Obeyed">What the server obeys.</param>
-/// <param name="ObeyedFrom">Everything from here on in its log was acknowledged under <paramref name="Obeyed"/>; null
-/// while the server may not have taken it up yet.</param>
-/// <param name="At">How far its log reaches.</param>
-/// <param name="Standbys">Who is connected.</param>
-/// <param name="IsNew">It was promoted a moment ago.</param>
+/// <summary>The input of <see cref="SyncListMachine"/>.</summary>
+/// <param name="Self">The primary's node name.</param>
+/// <param name="Rule">The configured requirement.</param>
+/// <param name="Record">The committed sync record.</param>
+/// <param name="Obeyed">The list of synchronous standbys that is set in the server.</param>
+/// <param name="ObeyedFrom">The LSN from which all commits were acknowledged under <paramref name="Obeyed"/>; null
+/// while the server may not have reloaded that list yet.</param>
+/// <param name="At">The primary's current LSN.</param>
+/// <param name="Standbys">The connected standbys.</param>
+/// <param name="IsNew">True shortly after the promotion.</param>
 public sealed record SyncView(
     string Self, SyncRule Rule, SyncRecord Record, SyncList Obeyed, ulong? ObeyedFrom, ulong At,
     ValueList<StandbySeen> Standbys, bool IsNew = false)
 {
-    /// <summary>As many standbys stream as a commit waits for.</summary>
+    /// <summary>True if enough listed standbys are streaming for commits to complete.</summary>
     public bool IsServed => Obeyed.Needed
         <= Standbys.Count(standby => standby.IsStreaming && Obeyed.Voters.Contains(standby.Node));
 }
 
-/// <summary>The next step of a list: a closed family.</summary>
+/// <summary>The next step that <see cref="SyncListMachine"/> asks the primary to take.</summary>
 public abstract record SyncStep
 {
     private SyncStep()
     {
     }
 
-    /// <summary>Nothing is to be done. <paramref name="Note"/> says what is not as it should be; empty for
-    /// nothing.</summary>
+    /// <summary>Do nothing. <paramref name="Note"/> is a warning for the administrator, or empty.</summary>
     public sealed record Rest(string Note) : SyncStep;
 
-    /// <summary>Commit this record first.</summary>
+    /// <summary>Commit this sync record to the cluster log.</summary>
     public sealed record Commit(SyncRecord Record) : SyncStep;
 
-    /// <summary>Let the server obey this list.</summary>
+    /// <summary>Set <c>synchronous_standby_names</c> to this list.</summary>
     public sealed record Obey(SyncList List) : SyncStep;
 }
 
-/// <summary>Makes the list follow the standbys without ever promising less than the record says: pure. Whatever moment
-/// the primary is lost at, each acknowledged transaction is on at least <c>Needed</c> of the record's voters.</summary>
+/// <summary>Pure logic that adapts <c>synchronous_standby_names</c> to the connected standbys, without ever
+/// guaranteeing less than the committed sync record states. Whenever the primary fails, every acknowledged transaction
+/// is on at least <c>Needed</c> of the standbys (voters) in that record.</summary>
 public static class SyncListMachine
 {
-    /// <summary>The next step.</summary>
+    /// <summary>Returns the primary's next step.</summary>
     public static SyncStep Next(SyncView view)
     {
-        // All clients come back at once now. A change of the list would keep each process of the server busy, and often
-        // be taken back: the old primary returns in a moment.
+        // Leave the list alone while clients reconnect after a promotion. A change makes every server process reload,
+        // and would often be reverted because the old primary returns quickly.
         if (view is { IsNew: true, IsServed: true })
         {
             return new SyncStep.Rest("");
@@ -110,7 +110,8 @@ public static class SyncListMachine
         var wanted = Wanted(view);
         var record = view.Record;
 
-        // Before the server waits for others, or for fewer, the record must allow it.
+        // The sync record must be committed first whenever the server is to accept additional standbys or wait for
+        // fewer.
         var wider = SyncRecord.Sorted(record.Voters.Concat(wanted.Voters));
         var fewer = Math.Min(record.Needed, wanted.Needed);
         if (wider != record.Voters || fewer != record.Needed)
@@ -123,7 +124,8 @@ public static class SyncListMachine
             return new SyncStep.Obey(wanted);
         }
 
-        // Afterwards the record may promise more, once those who count have all that was acknowledged before.
+        // The sync record may state the stronger guarantee only once the listed standbys have all previously
+        // acknowledged transactions.
         if (record.Voters != wanted.Voters || record.Needed != wanted.Needed)
         {
             return view.ObeyedFrom is { } from && HaveAll(view, wanted, from)
@@ -140,8 +142,8 @@ public static class SyncListMachine
                     : "");
     }
 
-    /// <summary>The list that a server begins with when it is promoted: everybody else, so that no transaction is
-    /// acknowledged with fewer copies than before, whoever comes back first.</summary>
+    /// <summary>Returns the initial list for a newly promoted server. It names all other nodes, so that no transaction
+    /// is acknowledged with fewer copies than before, whichever standby reconnects first.</summary>
     public static SyncList AtPromotion(string self, SyncRecord record, SyncRule rule, ValueList<string> nodes)
     {
         var others = SyncRecord.Sorted(nodes.Concat(record.Voters).Append(record.Primary).Where(node => node != self));
@@ -149,8 +151,8 @@ public static class SyncListMachine
         return needed == 0 || others.IsEmpty ? SyncList.None : new SyncList(others, Math.Min(needed, others.Count));
     }
 
-    /// <summary>The record of a promotion. Its voters and its promise stay: what was acknowledged before is where it
-    /// was.</summary>
+    /// <summary>Returns the sync record for a promotion. It keeps the previous voters and never raises the number of
+    /// copies, because previously acknowledged transactions are still only on those nodes.</summary>
     public static SyncRecord PromotionRecord(string self, SyncRecord record, SyncList list, WalPosition at) =>
         record with
     {
@@ -169,7 +171,8 @@ public static class SyncListMachine
         Reached = view.Record.Reached with { Lsn = Math.Max(view.Record.Reached.Lsn, view.At) },
     });
 
-    // Whoever streams and has what was there when the present list was taken up; the old list where those are too few.
+    // Returns the streaming standbys that have caught up to where the current list took effect. If they are too few and
+    // the primary must wait, the current list is kept as well.
     private static SyncList Wanted(SyncView view)
     {
         var present = SyncRecord.Sorted(view.Standbys

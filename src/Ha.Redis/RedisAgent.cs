@@ -6,15 +6,13 @@ using Ha.Resources.Database;
 
 namespace Ha.Redis;
 
-/// <summary>ha:redis: Redis or Valkey with replicas as a promotable clone. What a client waited for with WAIT is never
-/// lost while one of the replicas that may acknowledge lives: see <see cref="RedisVoterMachine"/>.</summary>
-/// <param name="facts">What it sees of the cluster.</param>
-/// <param name="time">The clock.</param>
-/// <param name="log">Where it tells what it does.</param>
+/// <summary>The <c>ha:redis</c> agent, which runs Redis or Valkey with replicas as a promotable clone. A write that was
+/// confirmed by WAIT is not lost as long as a replica that acknowledged it survives; see
+/// <see cref="RedisVoterMachine"/>.</summary>
 internal sealed class RedisAgent(IClusterFacts facts, TimeProvider time, Action<string> log)
     : DatabaseAgent<RedisSettings, RedisInstance>(facts, time, log, RedisSettings.Metadata.Agent.Type)
 {
-    /// <summary>What the rest of the program knows of it.</summary>
+    /// <summary>Registers this agent with the daemon.</summary>
     public static readonly BuiltInAgent Registration = new()
     {
         Metadata = RedisSettings.Metadata,

@@ -3,17 +3,18 @@ using Ha.Resources.Database;
 
 namespace Ha.Redis;
 
-/// <summary>Looks after a primary: who may acknowledge writes, and what a person should know.</summary>
+/// <summary>The periodic work on a primary: maintains the set of replicas that may connect and acknowledge writes (the
+/// voters), and produces warnings for the administrator.</summary>
 internal sealed class RedisCare(RedisScene scene)
 {
-    // A replica that lost its connection is back before that, and need not be shut out.
+    // A replica that merely lost its connection reconnects within this time, so it is not locked out any sooner.
     private static readonly TimeSpan s_absence = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<string, ulong> _shut = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _seen = new(StringComparer.Ordinal);
     private bool _isArranged;
 
-    /// <summary>The server was promoted now, or the program found it so.</summary>
+    /// <summary>Resets the state after the server was promoted, or after the daemon found it already running.</summary>
     public void Begin(bool isPromoted)
     {
         _shut.Clear();
@@ -21,8 +22,8 @@ internal sealed class RedisCare(RedisScene scene)
         _isArranged = isPromoted;
     }
 
-    /// <summary>One round.</summary>
-    /// <returns>What a person should know; empty for nothing.</returns>
+    /// <summary>Runs one reconcile pass on the primary.</summary>
+    /// <returns>Warnings for the administrator, or empty if there are none.</returns>
     public async Task<string> Step(RedisLook look, CancellationToken cancel)
     {
         var facts = scene.Facts;
@@ -50,7 +51,8 @@ internal sealed class RedisCare(RedisScene scene)
         return string.Join("; ", notes.Where(note => note.Length > 0));
     }
 
-    // After a restart of this program nobody knows who was shut out.
+    // Rebuilds the replicas' ACL users from the sync record. After a daemon restart, it is unknown which replicas were
+    // locked out.
     private async Task Arrange(SyncRecord record, CancellationToken cancel)
     {
         var (cluster, self) = (scene.Facts.Cluster, scene.Facts.Cluster.Self);

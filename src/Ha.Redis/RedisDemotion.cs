@@ -4,16 +4,17 @@ using Ha.Resources.Database;
 
 namespace Ha.Redis;
 
-/// <summary>Ends a server's time as primary, or the server: whoever takes its place has all that it had.</summary>
+/// <summary>Demotes or stops a Redis server. A primary first lets its replicas catch up, so that its successor has all
+/// of its writes.</summary>
 internal sealed class RedisDemotion(RedisScene scene)
 {
     private static readonly TimeSpan s_tellTimeout = TimeSpan.FromSeconds(2);
 
-    // Replicas have what was written within milliseconds.
+    // Replicas normally catch up within milliseconds.
     private static readonly TimeSpan s_drainTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(1);
 
-    /// <summary>Tells the others that this is no primary any more.</summary>
+    /// <summary>Publishes that this node is no longer the primary, together with its new promotion score.</summary>
     public async Task TellNoPrimary(int? score)
     {
         using var patience = new CancellationTokenSource(s_tellTimeout, scene.Time);
@@ -24,16 +25,17 @@ internal sealed class RedisDemotion(RedisScene scene)
         }
         catch (OperationCanceledException)
         {
-            // Its time was over; what it was to tell is told again.
+            // Timed out. The attributes are published again later.
         }
     }
 
-    /// <summary>Lets a primary write no more, gives the replicas what they lack, and says where its log ends. One that
-    /// does not answer is killed.</summary>
-    /// <returns>False where its process cannot be ended.</returns>
+    /// <summary>Blocks writes on the primary, waits for the replicas to catch up, and publishes the final replication
+    /// offset. Kills the server if it does not respond.</summary>
+    /// <returns>False if the server process could not be killed.</returns>
     public async Task<bool> Demote(TimeSpan limit)
     {
-        // That its server ended was told already, and stays true until it follows.
+        // If the server's exit was already published as the Unfit score, keep that score until the server replicates
+        // again.
         var score = scene.Facts.ScoreOf(scene.Facts.Cluster.Self) == PromotionScoreMachine.Unfit
             ? PromotionScoreMachine.Unfit : (int?)null;
         var telling = TellNoPrimary(score);
@@ -56,14 +58,14 @@ internal sealed class RedisDemotion(RedisScene scene)
         }
         catch (OperationCanceledException)
         {
-            // Whoever is promoted asks for it.
+            // Timed out. The promotion candidate will poll this node for its position instead.
         }
 
         return true;
     }
 
-    /// <summary>Ends the server.</summary>
-    /// <returns>False where its process cannot be ended.</returns>
+    /// <summary>Stops the server.</summary>
+    /// <returns>False if the server process could not be killed.</returns>
     public async Task<bool> Stop(TimeSpan limit)
     {
         using var patience = new CancellationTokenSource(s_tellTimeout, scene.Time);
@@ -73,7 +75,7 @@ internal sealed class RedisDemotion(RedisScene scene)
         }
         catch (OperationCanceledException)
         {
-            // Without the cluster nobody lets it in either.
+            // Timed out. The join request cannot be granted while the cluster is unavailable, so it is harmless.
         }
 
         var look = scene.Process.Find() ? await scene.Look(CancellationToken.None).ConfigureAwait(false) : null;
@@ -87,7 +89,8 @@ internal sealed class RedisDemotion(RedisScene scene)
 
     private async Task<bool> HandOver()
     {
-        // Clients wait, and are told by the next server that they reach. Old servers know no pause of writes alone.
+        // Pause writes, so that clients block during the handover instead of failing. Old servers lack CLIENT PAUSE
+        // WRITE, so they reject writes instead.
         var pause = ((int)(s_drainTimeout * 2).TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
         if ((await scene.Do(CancellationToken.None, ["client", "pause", pause, "write"]).ConfigureAwait(false)).Length > 0
             && (await scene.Do(CancellationToken.None, RedisScene.Closed).ConfigureAwait(false)).Length > 0)
@@ -106,7 +109,7 @@ internal sealed class RedisDemotion(RedisScene scene)
         return error.Length == 0;
     }
 
-    // To their primary they say how far they are once a second: so they are asked themselves.
+    // Polls the replica directly, because replicas report their offset to the primary only once per second.
     private async Task Drain(string address, ulong offset)
     {
         var began = scene.Time.GetTimestamp();

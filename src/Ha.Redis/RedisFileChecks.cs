@@ -4,11 +4,10 @@ using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Redis;
 
-/// <summary>Settings of ha:redis that are allowed, and with which data is lost sooner or later. Each is a warning that
-/// says why.</summary>
+/// <summary>Configuration checks for <c>ha:redis</c>. Warns about settings that are valid but can lose data.</summary>
 internal static class RedisFileChecks
 {
-    /// <summary>Checks all its resources.</summary>
+    /// <summary>Checks every <c>ha:redis</c> resource in the configuration.</summary>
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
     {
         foreach (var primitive in DatabaseFileChecks.Of(configuration, RedisSettings.Metadata.Agent))

@@ -2,30 +2,32 @@ using Ha.Resources.Database;
 
 namespace Ha.Redis;
 
-/// <summary>Lets a server follow the primary that the cluster has promoted, and no other.</summary>
+/// <summary>Makes the local server replicate from the primary that the cluster has promoted, and from no other
+/// server.</summary>
 internal sealed class RedisFollower(RedisScene scene)
 {
-    /// <summary>The attribute by which a server asks to be let in.</summary>
+    /// <summary>The node attribute with which a replica asks the primary for permission to connect.</summary>
     public const string Wish = "joins";
 
-    // A server that was turned away, as before it was let in, tries again after a second. That is long for clients: so
-    // it is told again, after the double of the time before.
+    // Redis waits a second before it retries a rejected replication connection, which is too long for waiting clients.
+    // The agent therefore repeats REPLICAOF itself, with exponential backoff.
     private static readonly TimeSpan s_firstPatience = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan s_longestPatience = TimeSpan.FromSeconds(2);
 
     private long _pointedAt;
     private TimeSpan _patience = s_firstPatience;
 
-    /// <summary>Why it does not follow; empty where it does.</summary>
+    /// <summary>The reason why the server is not replicating; empty if there is no problem.</summary>
     public string Trouble { get; private set; } = "";
 
-    /// <summary>It is about to follow: worth another look soon.</summary>
+    /// <summary>True while the server is connecting to the primary, so that the caller should poll again
+    /// soon.</summary>
     public bool IsConnecting { get; private set; }
 
-    /// <summary>The server was started, or is to follow from now on.</summary>
+    /// <summary>Resets the state, after a start or a demotion.</summary>
     public void Begin() => Trouble = "is on its way to follow";
 
-    /// <summary>One round.</summary>
+    /// <summary>Runs one reconcile pass for a running replica.</summary>
     public async Task Step(RedisLook look, CancellationToken cancel)
     {
         var (facts, cluster) = (scene.Facts, scene.Facts.Cluster);
@@ -38,7 +40,8 @@ internal sealed class RedisFollower(RedisScene scene)
 
         if (scene.IsPromised)
         {
-            // Whoever asked is about to be promoted, or takes what this one has more.
+            // Stay detached during a promotion poll. The candidate is about to be promoted, or is fetching newer data
+            // from this server.
             Trouble = "";
             return;
         }
@@ -92,7 +95,7 @@ internal sealed class RedisFollower(RedisScene scene)
         _pointedAt = scene.Time.GetTimestamp();
         if (isPointed)
         {
-            // To the same address again it would do nothing.
+            // REPLICAOF with an unchanged address does nothing, so detach first to force a reconnect.
             _patience = _patience * 2 < s_longestPatience ? _patience * 2 : s_longestPatience;
             await scene.Do(cancel, RedisScene.Alone).ConfigureAwait(false);
         }

@@ -7,31 +7,32 @@ using Ha.Resources.Database;
 
 namespace Ha.Redis;
 
-/// <summary>Looks at a host before its server is started: its configuration, who else would start it, and whether other
-/// servers let this node in. Changes nothing.</summary>
+/// <summary>Read-only checks of a host before its Redis server is started: its configuration file, systemd units that
+/// would also start the server, and whether the other nodes' servers accept the password.</summary>
 public static class RedisHostInspection
 {
-    /// <summary>There is no server, or no account for it.</summary>
+    /// <summary>Diagnostic code: the server binary or its account does not exist.</summary>
     public const string NoServer = "HA2172";
 
-    /// <summary>Somebody else starts it, too.</summary>
+    /// <summary>Diagnostic code: an enabled systemd unit would also start the server.</summary>
     public const string OtherStarter = "HA2173";
 
-    /// <summary>Other nodes cannot reach it, or it does not work as a primary with replicas.</summary>
+    /// <summary>Diagnostic code: a server setting prevents connections from other nodes or prevents
+    /// replication.</summary>
     public const string WrongSetting = "HA2174";
 
-    /// <summary>What it has in its memory is gone when all hosts lose their power.</summary>
+    /// <summary>Diagnostic code: <c>appendonly</c> is off, so writes since the last snapshot are lost if all hosts lose
+    /// power.</summary>
     public const string NotKept = "HA2175";
 
-    /// <summary>The server of another node has another password.</summary>
+    /// <summary>Diagnostic code: another node's server rejects the configured password.</summary>
     public const string OtherPassword = "HA2176";
 
     private static readonly string[] s_loopback = ["127.0.0.1", "::1", "localhost"];
 
-    /// <summary>Looks.</summary>
-    /// <param name="parameters">The resource's, with its secrets.</param>
-    /// <param name="nodes">Names and addresses of the nodes.</param>
-    /// <param name="cancel">Ends it.</param>
+    /// <summary>Runs all checks and returns the problems found.</summary>
+    /// <param name="parameters">The resource's parameters, with secrets resolved.</param>
+    /// <param name="nodes">The names and addresses of the nodes.</param>
     public static async Task<ValueList<HostFinding>> Of(
         ValueMap<string> parameters, IReadOnlyList<(string Node, string Address)> nodes, CancellationToken cancel)
     {
@@ -69,9 +70,8 @@ public static class RedisHostInspection
         return [.. findings, .. answers.OfType<HostFinding>()];
     }
 
-    /// <summary>What is wrong with a configuration: pure.</summary>
-    /// <param name="settings">The resource's.</param>
-    /// <param name="lines">The file; of several lines with one name the last counts.</param>
+    /// <summary>Returns the problems in a Redis configuration file.</summary>
+    /// <param name="lines">The lines of the file. If a directive appears more than once, the last one wins.</param>
     public static IEnumerable<HostFinding> Settings(RedisSettings settings, IEnumerable<string> lines)
     {
         var values = new Dictionary<string, string[]>(StringComparer.OrdinalIgnoreCase);
@@ -139,7 +139,7 @@ public static class RedisHostInspection
         }
         catch (Exception e) when (RedisScene.IsExpected(e))
         {
-            // Most run only once the cluster starts them.
+            // An unreachable server is not a finding, because most servers run only after the cluster has started them.
             return null;
         }
     }

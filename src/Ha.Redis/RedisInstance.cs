@@ -4,11 +4,13 @@ using static Ha.Resources.Agents.OcfExit;
 
 namespace Ha.Redis;
 
-/// <summary>One resource on this host: does what the policy engine wants, and between its orders keeps the server in
-/// that state, answers other nodes, and watches the process and an open connection.</summary>
+/// <summary>One <c>ha:redis</c> resource on this host. Executes the scheduler's actions and, between them, keeps the
+/// server in the requested role, answers other nodes' promotion polls, and monitors the server's process and
+/// connection.</summary>
 internal sealed class RedisInstance : IDatabaseInstance
 {
-    // For nodes whose servers ended: behind all that have run since.
+    // Promotion scores for servers that lost their in-memory data in a restart. Both are lower than the score of any
+    // server that kept running.
     private const int FromDisk = 50;
     private const int Accepted = 10;
 
@@ -30,8 +32,8 @@ internal sealed class RedisInstance : IDatabaseInstance
     private int _watched;
     private bool _isUnreadable;
 
-    /// <param name="scene">The server and what belongs to it.</param>
-    /// <param name="ended">Told when the server's process ended, so that its state is asked for at once.</param>
+    /// <summary>Creates the instance and starts its reconcile loop.</summary>
+    /// <param name="ended">Called when the server process exits, so that a monitor runs immediately.</param>
     public RedisInstance(RedisScene scene, Action ended)
     {
         (_scene, _ended) = (scene, ended);
@@ -48,7 +50,8 @@ internal sealed class RedisInstance : IDatabaseInstance
     /// <inheritdoc/>
     public Task<string> Missing(CancellationToken cancel) => Task.FromResult(_scene.Missing());
 
-    /// <summary>Starts the server. It follows whom the cluster has promoted; until then nobody.</summary>
+    /// <summary>Starts the server as a replica. It connects to a primary only after the cluster has promoted
+    /// one.</summary>
     public async Task<(int Code, string Reason)> Start(TimeSpan limit, CancellationToken cancel)
     {
         if (_scene.Missing() is { Length: > 0 } missing)
@@ -68,8 +71,8 @@ internal sealed class RedisInstance : IDatabaseInstance
         return (Ok, "");
     }
 
-    // Starts it, and waits until it answers. One that cannot read its data, as after a full disk, begins without it
-    // where it was no primary: it takes a copy in any case.
+    // Launches the server and waits until it responds. If it cannot load its data, for example after a full disk, and
+    // was not the last primary, it is restarted empty, because it will do a full resync anyway.
     private async Task<string> Begin(TimeSpan limit, CancellationToken cancel)
     {
         var (began, facts) = (_scene.Time.GetTimestamp(), _scene.Facts);
@@ -116,7 +119,7 @@ internal sealed class RedisInstance : IDatabaseInstance
         }
     }
 
-    /// <summary>Ends it.</summary>
+    /// <summary>Stops the server.</summary>
     public async Task<(int Code, string Reason)> Stop(TimeSpan limit)
     {
         using var turn = await _turns.Interrupt().ConfigureAwait(false);
@@ -125,7 +128,7 @@ internal sealed class RedisInstance : IDatabaseInstance
             : (Failed, "a process of the server cannot be ended");
     }
 
-    /// <summary>Makes a replica of a primary, which has handed over all that it has.</summary>
+    /// <summary>Demotes the primary to a replica, after its replicas have caught up.</summary>
     public async Task<(int Code, string Reason)> Demote(TimeSpan limit)
     {
         if (_wanted != ServerRole.Primary && _scene.Last is not { IsPrimary: true } && _scene.Process.Find())
@@ -140,7 +143,7 @@ internal sealed class RedisInstance : IDatabaseInstance
             : (Failed, "a process of the server cannot be ended");
     }
 
-    /// <summary>Makes it primary.</summary>
+    /// <summary>Promotes the server to primary.</summary>
     public async Task<(int Code, string Reason)> Promote(TimeSpan limit, CancellationToken cancel)
     {
         using var turn = await _turns.Take(cancel).ConfigureAwait(false);
@@ -167,7 +170,8 @@ internal sealed class RedisInstance : IDatabaseInstance
         return (Ok, "");
     }
 
-    /// <summary>How it is: what the watch knows, and whether the process is there. Costs microseconds.</summary>
+    /// <summary>Returns the OCF status, based on whether the process exists and on the latest result of the reconcile
+    /// loop. This normally takes microseconds.</summary>
     public async Task<(int Code, string Reason)> Monitor(CancellationToken cancel)
     {
         if (_scene.Process.IsAlive() || _scene.Process.Find())
@@ -188,7 +192,7 @@ internal sealed class RedisInstance : IDatabaseInstance
 
         if (_wanted == ServerRole.Primary)
         {
-            // Others shall be preferred before the cluster plans.
+            // Lower the promotion score before the scheduler runs, so that a replica is promoted.
             _scene.Log("the server's process is gone");
             using var turn = await _turns.Interrupt().ConfigureAwait(false);
             await _demotion.TellNoPrimary(HasHeirs ? PromotionScoreMachine.Unfit : null).ConfigureAwait(false);
@@ -207,7 +211,8 @@ internal sealed class RedisInstance : IDatabaseInstance
         _scene.Dispose();
     }
 
-    // Enough of those who may have acknowledged something alone are there for one of them to be promoted.
+    // True if enough of the replicas that may have acknowledged writes (the voters) are available for one of them to be
+    // promoted safely.
     private bool HasHeirs => _scene.Facts is { Record: { } record } facts && record.Primary == facts.Cluster.Self
         && facts.Cluster.Members.Count(node =>
             node != record.Primary && record.Voters.Contains(node) && facts.ScoreOf(node) > 0) is var heirs
@@ -264,7 +269,8 @@ internal sealed class RedisInstance : IDatabaseInstance
         }
     }
 
-    // Clients wait until a replica follows the new primary, and a replica until it is let in.
+    // Skip the rate limit while a replica is not connected to the current primary, because client writes wait for the
+    // first replica.
     private bool IsDue => _scene.Time.GetElapsedTime(_lookedAt) >= s_lookInterval / 2
         || (_wanted == ServerRole.Standby && _follower.Trouble.Length > 0)
         || (_wanted == ServerRole.Standby && _scene.Facts.Record is { } record && _scene.Last is { } last
@@ -286,7 +292,7 @@ internal sealed class RedisInstance : IDatabaseInstance
         {
             if (facts.Record is { } record && record.Primary != self)
             {
-                // Somebody else was promoted while we did not look: nothing more may be written here.
+                // Another node has been promoted in the meantime. Kill this server so that it accepts no more writes.
                 _scene.Log($"{record.Primary} was promoted meanwhile: this server is killed");
                 await _scene.End(isClean: false, RedisScene.Quick).ConfigureAwait(false);
                 return;

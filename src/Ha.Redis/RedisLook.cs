@@ -3,52 +3,54 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Redis;
 
-/// <summary>A server that follows another, as that one sees it.</summary>
-/// <param name="Address">Where it says that it is.</param>
-/// <param name="IsOnline">It has a whole copy, and what it acknowledges counts.</param>
-/// <param name="Acknowledged">How far it has the log, as it said last.</param>
+/// <summary>A connected replica, as listed in the primary's INFO output.</summary>
+/// <param name="Address">The address that the replica announces.</param>
+/// <param name="IsOnline">True if it has finished its initial sync, so that its acknowledgments count.</param>
+/// <param name="Acknowledged">The replication offset that it last acknowledged.</param>
 public sealed record RedisReplica(string Address, bool IsOnline, ulong Acknowledged);
 
-/// <summary>What a server says of itself.</summary>
+/// <summary>A snapshot of a Redis server's state, parsed from INFO.</summary>
 public sealed record RedisLook
 {
-    /// <summary>Known by nobody else, and another after each start.</summary>
+    /// <summary>The server's <c>run_id</c>, which is unique and changes at each start.</summary>
     public required string RunId { get; init; }
 
-    /// <summary>It accepts writes, as far as it has replicas enough.</summary>
+    /// <summary>True if the server has the master role. It accepts writes only if it also has enough
+    /// replicas.</summary>
     public bool IsPrimary { get; init; }
 
-    /// <summary>It reads its data from the disk, or has half of a copy in its memory.</summary>
+    /// <summary>True while the server is loading a dataset, from disk or from a full resync.</summary>
     public bool IsLoading { get; init; }
 
-    /// <summary>Whom it follows; empty for nobody.</summary>
+    /// <summary>The host that the server replicates from; empty for none.</summary>
     public string Source { get; init; } = "";
 
-    /// <summary>That one's port.</summary>
+    /// <summary>The port that the server replicates from.</summary>
     public int SourcePort { get; init; }
 
-    /// <summary>It has all that its primary had a moment ago, and gets what comes.</summary>
+    /// <summary>True if the replication link is up: the server has synchronized and is receiving the primary's
+    /// writes.</summary>
     public bool IsLinked { get; init; }
 
-    /// <summary>It takes a whole copy.</summary>
+    /// <summary>True while a full resync is in progress.</summary>
     public bool IsSyncing { get; init; }
 
-    /// <summary>How far its log reaches.</summary>
+    /// <summary>The replication offset.</summary>
     public ulong Offset { get; init; }
 
-    /// <summary>There is something in it.</summary>
+    /// <summary>True if any database contains keys.</summary>
     public bool HasKeys { get; init; }
 
-    /// <summary>It writes each change to its disk, too.</summary>
+    /// <summary>True if the append-only file (AOF) is enabled.</summary>
     public bool IsAppending { get; init; }
 
-    /// <summary>Writing to its disk failed; clients are refused until it works.</summary>
+    /// <summary>True if the last AOF write or snapshot failed. The server rejects writes until one succeeds.</summary>
     public bool IsStuck { get; init; }
 
-    /// <summary>Who follows it.</summary>
+    /// <summary>The connected replicas.</summary>
     public ValueList<RedisReplica> Replicas { get; init; }
 
-    /// <summary>Reads the answer to INFO; null where it is none.</summary>
+    /// <summary>Parses the output of INFO. Returns null if required fields are missing.</summary>
     public static RedisLook? Parse(string info)
     {
         var fields = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -86,7 +88,7 @@ public sealed record RedisLook
         };
     }
 
-    // ip=10.0.0.2,port=6379,state=online,offset=358,lag=1
+    // Parses a value such as "ip=10.0.0.2,port=6379,state=online,offset=358,lag=1".
     private static RedisReplica ReplicaOf(string text)
     {
         var fields = text.Split(',').Select(part => part.Split('=', 2)).Where(part => part.Length == 2)

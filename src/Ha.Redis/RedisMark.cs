@@ -3,28 +3,30 @@ using Ha.Resources.Database;
 
 namespace Ha.Redis;
 
-/// <summary>What the agent keeps beside the data, since the server's own files do not say it: for which run of the
-/// server the data has every write that it ever acknowledged.</summary>
-/// <param name="Identity">Which database this is: the same on all nodes, made at the first promotion.</param>
-/// <param name="Era">The last promotion whose history the data is a part of.</param>
-/// <param name="Offset">How far it reaches in that, where the server itself does not know it any more, as after a clean
-/// stop; null where it does.</param>
-/// <param name="Run">That run; <see cref="Rest"/> for one that was stopped and has written all to the disk.</param>
+/// <summary>The marker file that the agent keeps in the data directory. It records during which server run the data is
+/// known to contain every acknowledged write, which Redis's own files do not show.</summary>
+/// <param name="Identity">The database's identifier. It is created at the first promotion and is the same on all
+/// nodes.</param>
+/// <param name="Era">The number of the latest promotion whose history this data belongs to.</param>
+/// <param name="Offset">The replication offset within that era if the server no longer reports it, such as after a
+/// clean shutdown; otherwise null.</param>
+/// <param name="Run">The <c>run_id</c> of that run, or <see cref="Rest"/> after a clean shutdown.</param>
 public sealed record RedisMark(ulong Identity, int Era, ulong? Offset, string Run)
 {
-    /// <summary>The server was stopped, and its data is whole on the disk.</summary>
+    /// <summary>The <see cref="Run"/> value after a clean shutdown, when all data is on disk.</summary>
     public const string Rest = "rest";
 
-    /// <summary>The name of its file.</summary>
+    /// <summary>The name of the marker file.</summary>
     public const string FileName = "ha-mark";
 
-    /// <summary>On one line: "7301234567890 5 - ef1b180bf1f1".</summary>
+    /// <summary>The marker as one line, such as "7301234567890 5 - ef1b180bf1f1".</summary>
     public string Text => string.Create(CultureInfo.InvariantCulture, $"{Identity} {Era} {Offset?.ToString(CultureInfo.InvariantCulture) ?? "-"} {Run}");
 
-    /// <summary>How far the data reaches, by what its server says now.</summary>
+    /// <summary>Returns the data's position, using the stored offset if there is one and otherwise the offset that the
+    /// server reports.</summary>
     public WalPosition At(ulong offset) => new(Era, Offset ?? offset);
 
-    /// <summary>Reads the line; null for anything else.</summary>
+    /// <summary>Parses the format of <see cref="Text"/>. Returns null if the text is invalid.</summary>
     public static RedisMark? Parse(string text)
     {
         ulong offset = 0;

@@ -4,8 +4,8 @@ using Ha.Resources.Database;
 
 namespace Ha.Redis;
 
-/// <summary>Carries out a promotion: talks with everybody, gets what it lacks, commits the record, and only then lets
-/// the server accept writes.</summary>
+/// <summary>Promotes a Redis replica: polls the other nodes, fetches missing writes, commits the new sync record, and
+/// only then enables writes.</summary>
 internal sealed class RedisPromotion : ICandidate
 {
     private static readonly TimeSpan s_fetchTimeout = TimeSpan.FromSeconds(10);
@@ -15,7 +15,6 @@ internal sealed class RedisPromotion : ICandidate
     private readonly PromotionTalk _talk;
     private readonly TakeoverParts _parts;
 
-    /// <param name="scene">The server and what belongs to it.</param>
     public RedisPromotion(RedisScene scene)
     {
         _scene = scene;
@@ -54,12 +53,12 @@ internal sealed class RedisPromotion : ICandidate
     /// <inheritdoc cref="PromotionTalk.Prepare"/>
     public Task Prepare(CancellationToken cancel) => _talk.Prepare(cancel);
 
-    /// <summary>What can wait until clients are let in: takes the question back.</summary>
+    /// <summary>Withdraws this node's promotion poll. This is deferred until after the promotion so that it does not
+    /// delay clients.</summary>
     public Task<string> TakeBack(CancellationToken cancel) => _scene.Facts.Ask(null, cancel);
 
-    /// <summary>Promotes.</summary>
-    /// <param name="cancel">Ends it.</param>
-    /// <returns>Empty, or why it was not promoted.</returns>
+    /// <summary>Promotes the server.</summary>
+    /// <returns>An error message, or empty on success.</returns>
     public async Task<string> Run(CancellationToken cancel)
     {
         var facts = _scene.Facts;
@@ -85,14 +84,16 @@ internal sealed class RedisPromotion : ICandidate
             return refused.Length > 0 ? $"the promotion could not be committed: {refused}" : error;
         }
 
-        // Known before the promotion is: the engine would take the place away again for a replica with a higher score.
+        // Publish the primary's score before the promotion is reported. Otherwise the scheduler would move the role to
+        // a replica with a higher score.
         _parts.Committed();
         var scoring = facts.Score(PromotionScoreMachine.Primary, cancel);
         _scene.Mark = new RedisMark(record.SystemId, record.Reached.Timeline, null, look.RunId);
         error = await _scene.Do(cancel, ["replicaof", "no", "one"]).ConfigureAwait(false);
         if (error.Length == 0)
         {
-            // The others follow as soon as they hear of it, and clients wait for the first of them.
+            // Publish the new primary immediately. Replicas connect only after they see this, and client writes wait
+            // for the first replica.
             await facts.SayPrimary(record.Reached.Lsn, isReady: true, cancel).ConfigureAwait(false);
             _parts.Promoted();
             _talk.Succeeded();
@@ -102,8 +103,9 @@ internal sealed class RedisPromotion : ICandidate
         return error;
     }
 
-    // A server that follows nobody gives nothing: so the other one is a primary for that moment, of which nobody knows,
-    // and which accepts no write. Its agent keeps away from it, as it has promised.
+    // A disconnected Redis replica does not serve replication, so the other server is temporarily made a primary that
+    // rejects writes and is not published to the cluster. Its own agent does not interfere, because it has promised to
+    // stay detached during the poll.
     async Task<string> ICandidate.Fetch(PromotionAnswer.After after, CancellationToken cancel)
     {
         var (settings, cluster) = (_scene.Settings, _scene.Facts.Cluster);
@@ -132,7 +134,8 @@ internal sealed class RedisPromotion : ICandidate
         }
     }
 
-    // A server that was started since counts anew: so its end is told by what it says now.
+    // Catches up to the offset that the other server currently reports, rather than the offset in its poll answer,
+    // because a restarted server counts its offset from the start again.
     private async Task<string> Take(
         PromotionAnswer.After after, string address, ulong end, CancellationToken cancel)
     {

@@ -3,15 +3,18 @@ using Ha.Resources.Database;
 
 namespace Ha.Redis;
 
-/// <summary>Decides about promotions: pure. Memory is where the data is: a server that ended has lost what it
-/// acknowledged last, whatever its disk has. So a replica is promoted that has run since, and has the most of those who
-/// may have acknowledged something alone. A report with the identity 0 is that of a server without such data.</summary>
+/// <summary>Pure logic that decides whether a Redis server may be promoted.</summary>
+/// <remarks>Redis keeps its data in memory, so a server that has exited may have lost its latest acknowledged writes,
+/// whatever is on its disk. The promoted replica must therefore have kept running, and must be the most advanced of the
+/// replicas that may have acknowledged writes (the voters). A report with identity 0 comes from a server without such
+/// data.</remarks>
 public static class RedisPromotionChecks
 {
-    /// <summary>The answer.</summary>
-    /// <param name="view">What the node about to be promoted knows.</param>
-    /// <param name="off">Nodes on which surely nothing runs.</param>
-    /// <param name="isKept">Its server has on its disk what it had in its memory, but for a second at most.</param>
+    /// <summary>Decides whether the candidate may be promoted.</summary>
+    /// <param name="view">The candidate's view of the cluster.</param>
+    /// <param name="off">The nodes that are fenced or were shut down cleanly.</param>
+    /// <param name="isKept">True if the candidate uses an append-only file, so that at most the last second of writes
+    /// is missing on disk.</param>
     public static PromotionAnswer May(PromotionView view, ValueList<string> off, bool isKept)
     {
         if (view.Record is not { } record)
@@ -54,7 +57,8 @@ public static class RedisPromotionChecks
                 : $"a person accepted that writes may be lost (record {record.Serial})");
     }
 
-    // Nobody has more in memory, and nobody will: then the last primary's disk is the best there is.
+    // Handles a candidate that lost its in-memory data. If no other server has or may have such data, the last
+    // primary's disk is the best remaining copy.
     private static PromotionAnswer FromDisk(
         PromotionView view, SyncRecord record, List<DataReport> whole, ValueList<string> off, bool isKept)
     {
@@ -81,7 +85,7 @@ public static class RedisPromotionChecks
             : new PromotionAnswer.Yes("all servers ended: it has on its disk what was written up to the last second");
     }
 
-    // Nobody was ever promoted here: the one that has something, and all must have been seen.
+    // Handles the first promotion. Every member must have answered, and no other node may have data.
     private static PromotionAnswer First(PromotionView view)
     {
         var missing = view.Members

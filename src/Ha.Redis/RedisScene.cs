@@ -8,14 +8,16 @@ using Ha.Resources.Database;
 
 namespace Ha.Redis;
 
-/// <summary>One server on this host and all that is needed to work with it.</summary>
+/// <summary>The local Redis server: its settings, process, marker file and connection, and the basic operations on
+/// them.</summary>
 internal sealed class RedisScene : IDisposable
 {
-    /// <summary>Whom a server follows that shall follow nobody and accept no writes: nobody is there. It gives its data
-    /// to nobody either, so that an empty one never replaces what others have.</summary>
+    /// <summary>A dead address used as the replication source of a detached server. As a disconnected replica, the
+    /// server rejects writes and does not serve replication, so an empty server can never overwrite other nodes'
+    /// data.</summary>
     public static readonly (string Address, int Port) Nowhere = ("127.0.0.1", 1);
 
-    // So many replicas there never are: a server that wants them accepts no writes.
+    // An unreachable value for min-replicas-to-write, which makes the server reject all writes.
     private const string TooMany = "1000000";
 
     private const string Started = "started";
@@ -44,7 +46,7 @@ internal sealed class RedisScene : IDisposable
         _lookedAt = time.GetTimestamp();
     }
 
-    /// <summary>How long a server may take for what takes it microseconds.</summary>
+    /// <summary>The timeout for commands that normally take microseconds.</summary>
     public static TimeSpan Quick { get; } = TimeSpan.FromSeconds(2);
 
     public RedisSettings Settings { get; set; }
@@ -59,30 +61,34 @@ internal sealed class RedisScene : IDisposable
 
     public ServerProcess Process { get; }
 
-    /// <summary>Given when this replica lets go of its primary for somebody else's promotion.</summary>
+    /// <summary>The promise to stay disconnected from the old primary, given when this replica detaches for a
+    /// promotion.</summary>
     public StandbyPromise Promise { get; }
 
-    /// <summary>That promise still holds.</summary>
+    /// <summary>True while the server must stay disconnected from the old primary because of a promotion
+    /// poll.</summary>
     public bool IsPromised => Promise.Holds(Era);
 
-    /// <summary>This server may have acknowledged something that it has no more: it ended since. False once the
-    /// committed record did without it.</summary>
+    /// <summary>True if a restart may have cost the server writes that it acknowledged. It becomes false once the
+    /// committed sync record no longer relies on this node.</summary>
     public bool HasForgotten { get; set; } = true;
 
-    /// <summary>What the server said last; null since it does not run.</summary>
+    /// <summary>The most recently queried status, or null if the server has not responded since it was last
+    /// stopped.</summary>
     public RedisLook? Last { get; private set; }
 
-    /// <summary>How long it has not answered.</summary>
+    /// <summary>The time since the server last responded to a status query.</summary>
     public TimeSpan Silence => Time.GetElapsedTime(_lookedAt);
 
-    /// <summary>Why it said nothing the last time.</summary>
+    /// <summary>The reason why the most recent failed request to the server failed.</summary>
     public string Refusal { get; private set; } = "the server does not answer";
 
-    // One promotion: also where the same node was promoted again.
+    // Identifies the current promotion. It changes even if the same node is promoted again.
     private string? Era => Facts.Record is { } record
         ? string.Create(CultureInfo.InvariantCulture, $"{record.Primary} {record.Reached.Timeline}") : null;
 
-    /// <summary>What is kept beside the data; null for nothing.</summary>
+    /// <summary>The contents of the agent's marker file, or null if there is none. Setting it flushes the file to
+    /// disk.</summary>
     public RedisMark? Mark
     {
         get
@@ -118,29 +124,31 @@ internal sealed class RedisScene : IDisposable
         }
     }
 
-    /// <summary>The server's data has every write that it ever acknowledged.</summary>
+    /// <summary>True if the server's data contains every write that it ever acknowledged.</summary>
     public bool IsWhole(RedisLook look) => Mark is { } mark && mark.Run == look.RunId;
 
-    /// <summary>Which database a server has that no cluster has marked.</summary>
+    /// <summary>Derives a database identifier from the run ID, for a server that has no marker file yet.</summary>
     public static ulong IdentityOf(RedisLook look) =>
         BitConverter.ToUInt64(SHA256.HashData(Encoding.ASCII.GetBytes(look.RunId))) | 1;
 
-    /// <summary>What a person must know of the disk; empty while there is room.</summary>
+    /// <summary>Returns a warning if the disk is nearly full, otherwise empty.</summary>
     public string Space() => DiskSpace.Warning(Account, Settings.Data, LeastFreeBytes);
 
-    /// <summary>Why it cannot be run here; empty where it can.</summary>
+    /// <summary>Returns an error message if the server binary or its configuration file does not exist, otherwise
+    /// empty.</summary>
     public string Missing() => !File.Exists(Settings.Program)
         ? $"{Settings.Program} does not exist: install redis-server or valkey-server, or set program"
         : !File.Exists(Settings.ConfigFile) ? $"{Settings.ConfigFile} does not exist: set config" : "";
 
-    /// <summary>Starts the server, as one that follows nobody and accepts nothing. It is nobody's child, so that it
-    /// outlives us.</summary>
-    /// <returns>Empty, or why it could not be started.</returns>
+    /// <summary>Starts the server as a disconnected replica that rejects writes. It daemonizes so that it survives a
+    /// restart of the ha daemon.</summary>
+    /// <returns>An error message, or empty on success.</returns>
     public async Task<string> Start(CancellationToken cancel)
     {
         if (Mark is { Run: RedisMark.Rest } rest)
         {
-            // It may acknowledge something, and end, before anybody looks again.
+            // Clear the clean-shutdown marker first, because the server could acknowledge a write and crash before the
+            // agent next checks it.
             Mark = rest with { Run = Started };
         }
 
@@ -171,7 +179,7 @@ internal sealed class RedisScene : IDisposable
         };
     }
 
-    /// <summary>Moves data that the server cannot read out of its way, into a folder beside it.</summary>
+    /// <summary>Moves data files that the server cannot load into the <c>ha-unreadable</c> subdirectory.</summary>
     public void PutAside()
     {
         Account.Files(() =>
@@ -191,7 +199,7 @@ internal sealed class RedisScene : IDisposable
         Log($"the server could not read its data: that is in {Settings.Data}/ha-unreadable now, and it takes a copy");
     }
 
-    /// <summary>Asks the server how it is; null where it does not say.</summary>
+    /// <summary>Queries the server's status. Returns null if the query fails.</summary>
     public async Task<RedisLook?> Look(CancellationToken cancel)
     {
         var replies = await Ask(cancel, ["info"]).ConfigureAwait(false);
@@ -206,7 +214,7 @@ internal sealed class RedisScene : IDisposable
         }
         else if (look.IsLoading && IsWhole(look))
         {
-            // A copy of the primary takes the place of what it had.
+            // A full resync is replacing the server's data, so the data no longer counts as complete.
             Mark = Mark! with { Run = "loading" };
         }
 
@@ -214,8 +222,8 @@ internal sealed class RedisScene : IDisposable
         return look;
     }
 
-    /// <summary>Does several things.</summary>
-    /// <returns>Empty, or why one was not done.</returns>
+    /// <summary>Runs several commands in one pipeline.</summary>
+    /// <returns>The error messages of the failed commands, or empty on success.</returns>
     public async Task<string> Do(CancellationToken cancel, params IReadOnlyList<string[]> commands)
     {
         var replies = await Ask(cancel, commands).ConfigureAwait(false);
@@ -223,19 +231,21 @@ internal sealed class RedisScene : IDisposable
             "; ", replies.OfType<RespReply.Refusal>().Select(refusal => refusal.Reason)));
     }
 
-    /// <summary>Follows a server, as the one whom that lets in; see <see cref="LetIn"/>.</summary>
+    /// <summary>Starts replicating from the given address, authenticating as this node's ACL user; see
+    /// <see cref="LetIn"/>.</summary>
     public Task<string> Follow(string address, CancellationToken cancel) => Do(
         cancel,
         ["config", "set", "masteruser", UserOf(Facts.Cluster.Self)],
         ["config", "set", "masterauth", Settings.Password ?? "none"],
         ["replicaof", address, Settings.Port.ToString(CultureInfo.InvariantCulture)]);
 
-    /// <summary>Follows nobody, and accepts no writes.</summary>
+    /// <summary>The command that turns the server into a disconnected replica, which rejects writes.</summary>
     public static string[] Alone { get; } =
         ["replicaof", Nowhere.Address, Nowhere.Port.ToString(CultureInfo.InvariantCulture)];
 
-    /// <summary>Lets the server of a node follow. Nobody else knows this user: so no replica takes the data of a server
-    /// that the cluster has not promoted, however that was started.</summary>
+    /// <summary>Returns the command that creates the ACL user with which a node may replicate from this server. Only
+    /// the agent creates this user, so a replica never syncs from a server that the cluster has not promoted, however
+    /// that server was started.</summary>
     public string[] LetIn(string node) =>
     [
         "acl", "setuser", UserOf(node), "reset", "on",
@@ -243,25 +253,27 @@ internal sealed class RedisScene : IDisposable
         "+psync", "+replconf", "+ping",
     ];
 
-    /// <summary>Lets it follow no more: when this is done it acknowledges nothing.</summary>
+    /// <summary>Returns the commands that disable a node's ACL user and close its connections. Afterward the node
+    /// cannot acknowledge writes.</summary>
     public static string[][] ShutOut(string node) =>
         [["acl", "setuser", UserOf(node), "reset"], ["client", "kill", "user", UserOf(node)]];
 
-    /// <summary>What a primary needs before it accepts a write.</summary>
+    /// <summary>The command that sets how many replicas a primary needs in order to accept writes.</summary>
     public string[] Guard => ["config", "set", "min-replicas-to-write", Settings.GoesOnAlone ? "0" : "1"];
 
-    /// <summary>Whatever its role is, it accepts no write.</summary>
+    /// <summary>The command that makes the server reject all writes, whatever its role.</summary>
     public static string[] Closed { get; } = ["config", "set", "min-replicas-to-write", TooMany];
 
-    /// <summary>The server is gone, or another will come: what it said counts no more.</summary>
+    /// <summary>Closes the connection and discards the cached status, because the server has exited or is being
+    /// restarted.</summary>
     public void Forget()
     {
         Drop();
         (Last, _lookedAt) = (null, Time.GetTimestamp());
     }
 
-    /// <summary>How far this node's data reaches; null where that cannot be said now. The identity is 0 where it has
-    /// nothing, or may lack what it acknowledged.</summary>
+    /// <summary>Returns this node's replication position for a promotion poll, or null if it cannot be determined at
+    /// the moment. The identity is 0 if the node has no data or may have lost acknowledged writes.</summary>
     public async Task<DataReport?> Report(CancellationToken cancel)
     {
         var (self, record) = (Facts.Cluster.Self, Facts.Record);
@@ -291,8 +303,8 @@ internal sealed class RedisScene : IDisposable
             : new DataReport(self, HasForgotten ? 0 : record.SystemId, default, !look.IsPrimary);
     }
 
-    /// <summary>Lets go of the primary, if this is a replica that runs: after that it receives nothing more.</summary>
-    /// <returns>False where it still receives.</returns>
+    /// <summary>Disconnects a running replica from its primary, so that it receives nothing more.</summary>
+    /// <returns>False if the replica may still be receiving.</returns>
     public async Task<bool> LetGo(CancellationToken cancel)
     {
         if (!Process.IsAlive())
@@ -303,7 +315,8 @@ internal sealed class RedisScene : IDisposable
         if (await Look(cancel).ConfigureAwait(false) is { IsPrimary: true } look && IsWhole(look)
             && Facts.Record?.Primary == Facts.Cluster.Self)
         {
-            // The primary itself was asked, as one that was away for a moment: it is demoted by the cluster alone.
+            // This server is the current primary and is being polled, for example after a brief absence. Only a demote
+            // action may end its role.
             return true;
         }
 
@@ -311,17 +324,18 @@ internal sealed class RedisScene : IDisposable
         return (await Do(cancel, Closed, Alone).ConfigureAwait(false)).Length == 0;
     }
 
-    /// <summary>Ends the server.</summary>
-    /// <param name="isClean">It may write what is in its memory to the disk first.</param>
-    /// <param name="limit">How long it may take in all.</param>
-    /// <returns>False where a process cannot be ended.</returns>
+    /// <summary>Terminates the server.</summary>
+    /// <param name="isClean">True to try a clean shutdown first, which saves the data to disk.</param>
+    /// <param name="limit">The total time allowed.</param>
+    /// <returns>False if a process could not be killed.</returns>
     public async Task<bool> End(bool isClean, TimeSpan limit)
     {
         var began = Time.GetTimestamp();
         var last = isClean && Process.Find() ? await Look(CancellationToken.None).ConfigureAwait(false) : null;
         if (last is not null)
         {
-            // With a log of changes that is all it needs; else it writes all, which takes longer.
+            // With an append-only file, no snapshot is needed. Without one, the server must save a full snapshot, which
+            // takes longer.
             _ = Ask(CancellationToken.None, ["shutdown", last.IsAppending ? "nosave" : "save"]);
             while (Process.IsAlive() && Time.GetElapsedTime(began) < limit * 0.75)
             {
@@ -348,11 +362,13 @@ internal sealed class RedisScene : IDisposable
         Process.Dispose();
     }
 
-    /// <summary>What goes wrong with a server is expected to.</summary>
+    /// <summary>True if the exception is an expected failure of the server or its connection rather than a
+    /// bug.</summary>
     public static bool IsExpected([NotNullWhen(true)] Exception? e) =>
         e is IOException or TimeoutException or SocketException or UnauthorizedAccessException;
 
-    // For its process file, and a local socket if it has one. A package's unit would have made it.
+    // Creates the directory for the server's PID file and Unix socket, which the package's systemd unit would normally
+    // create.
     private void MakeRunFolder()
     {
         try
@@ -365,13 +381,13 @@ internal sealed class RedisScene : IDisposable
         }
     }
 
-    // A snapshot, a log of changes, or a folder with its parts.
+    // True for an RDB snapshot, an append-only file, or a multi-part AOF directory.
     private static bool IsData(string path) => Path.GetExtension(path) is ".rdb" or ".aof"
         || (Directory.Exists(path) && Directory.EnumerateFiles(path, "*.manifest").Any());
 
     private static string UserOf(string node) => $"ha-{node}";
 
-    // Null, with the reason kept, where it does not answer.
+    // Returns null and records the error if the server does not respond.
     private async Task<RespReply[]?> Ask(CancellationToken cancel, params IReadOnlyList<string[]> commands)
     {
         var session = _session;

@@ -3,7 +3,7 @@ using Ha.Resources.Agents;
 
 namespace Ha.Redis;
 
-/// <summary>A connection to a server. What goes wrong with it, an answer that does not come in time among that, ends
+/// <summary>A TCP connection to a Redis server. Any transport or protocol error, including a timeout, closes
 /// it.</summary>
 internal sealed class RedisSession : IDisposable
 {
@@ -17,10 +17,10 @@ internal sealed class RedisSession : IDisposable
 
     private RedisSession(TimeProvider time) => _time = time;
 
-    /// <summary>Connects, and says the password where there is one.</summary>
-    /// <exception cref="IOException">The server does not let us in.</exception>
-    /// <exception cref="SocketException">Nobody is there.</exception>
-    /// <exception cref="TimeoutException">Nobody answered in time.</exception>
+    /// <summary>Connects, and authenticates if a password is given.</summary>
+    /// <exception cref="IOException">The server rejects the password.</exception>
+    /// <exception cref="SocketException">The connection failed.</exception>
+    /// <exception cref="TimeoutException">The server did not respond in time.</exception>
     public static async Task<RedisSession> Open(
         string host, int port, string? password, TimeSpan timeout, TimeProvider time, CancellationToken cancel,
         string user = "default")
@@ -34,7 +34,7 @@ internal sealed class RedisSession : IDisposable
                 cancel)
                 .ConfigureAwait(false);
 
-            // A server without a password says so, and lets everybody in.
+            // A server without a password answers AUTH with an error but allows all clients, so that error is ignored.
             if (password is not null
                 && await session.Ask(timeout, cancel, user == "default" ? ["auth", password] : ["auth", user, password])
                     .ConfigureAwait(false) is RespReply.Refusal refusal
@@ -55,13 +55,13 @@ internal sealed class RedisSession : IDisposable
         }
     }
 
-    /// <summary>Asks one thing.</summary>
+    /// <summary>Sends one command and returns its reply.</summary>
     public async Task<RespReply> Ask(TimeSpan timeout, CancellationToken cancel, params string[] words) =>
         (await AskAll(timeout, cancel, words).ConfigureAwait(false))[0];
 
-    /// <summary>Sends several commands at once, and gives their answers.</summary>
-    /// <exception cref="IOException">The connection broke, or the answer makes no sense.</exception>
-    /// <exception cref="TimeoutException">There was no answer in time.</exception>
+    /// <summary>Sends several commands in one pipeline and returns their replies.</summary>
+    /// <exception cref="IOException">The connection broke, or a reply is malformed.</exception>
+    /// <exception cref="TimeoutException">The server did not respond in time.</exception>
     public async Task<RespReply[]> AskAll(
         TimeSpan timeout, CancellationToken cancel, params IReadOnlyList<string[]> commands)
     {
@@ -91,7 +91,8 @@ internal sealed class RedisSession : IDisposable
         }
         finally
         {
-            // What comes late would be taken for the next answer.
+            // Close the connection after a failure, because a late reply would be mistaken for the reply to the next
+            // command.
             if (!isWhole)
             {
                 Dispose();

@@ -4,10 +4,10 @@ using Ha.Resources.Agents;
 
 namespace Ha.Redis;
 
-/// <summary>The parameters of ha:redis, read.</summary>
+/// <summary>The parsed parameters of an <c>ha:redis</c> resource.</summary>
 public sealed record RedisSettings
 {
-    /// <summary>What the agent says of itself.</summary>
+    /// <summary>The agent's metadata: its parameters and actions.</summary>
     public static readonly AgentMetadata Metadata = new()
     {
         Agent = new AgentName("ha", null, "redis"),
@@ -54,34 +54,34 @@ public sealed record RedisSettings
     private static readonly string[] s_programs =
         ["/usr/bin/redis-server", "/usr/bin/valkey-server", "/usr/local/bin/redis-server", "/usr/local/bin/valkey-server"];
 
-    /// <summary>The server's program.</summary>
+    /// <summary>The path of the server binary.</summary>
     public required string Program { get; init; }
 
-    /// <summary>Its configuration.</summary>
+    /// <summary>The path of the server's configuration file.</summary>
     public required string ConfigFile { get; init; }
 
-    /// <summary>Its data folder, in which it works.</summary>
+    /// <summary>The data directory, which is also the server's working directory.</summary>
     public required string Data { get; init; }
 
-    /// <summary>The account that it runs as.</summary>
+    /// <summary>The account that the server runs as.</summary>
     public required string User { get; init; }
 
-    /// <summary>redis or valkey.</summary>
+    /// <summary>The product name used in default paths: "redis" or "valkey".</summary>
     public required string Kind { get; init; }
 
-    /// <summary>Its port, the same on all nodes.</summary>
+    /// <summary>The server's port, the same on all nodes.</summary>
     public required int Port { get; init; }
 
-    /// <summary>Its password; null for none.</summary>
+    /// <summary>The server's password; null if there is none.</summary>
     public string? Password { get; init; }
 
-    /// <summary>It accepts writes also when no replica has them.</summary>
+    /// <summary>True if the primary accepts writes even when no replica is connected.</summary>
     public bool GoesOnAlone { get; init; }
 
-    /// <summary>A server that has not answered for this long has failed.</summary>
+    /// <summary>The time after which an unresponsive server counts as failed.</summary>
     public TimeSpan SilenceTimeout { get; init; }
 
-    /// <summary>Reads them. Null, with what is wrong, where they make no sense.</summary>
+    /// <summary>Parses the resource's parameters. Returns null and an error message if they are invalid.</summary>
     public static (RedisSettings? Settings, string Error) Read(ValueMap<string> parameters)
     {
         var error = "";

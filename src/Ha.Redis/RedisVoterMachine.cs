@@ -3,47 +3,47 @@ using Ha.Resources.Database;
 
 namespace Ha.Redis;
 
-/// <summary>Another node as the primary sees it.</summary>
-/// <param name="Node">Its name.</param>
-/// <param name="IsWaiting">Its server is there, and waits to be let in.</param>
-/// <param name="IsOnline">What it acknowledges counts.</param>
-/// <param name="IsGone">It has not been online for a while.</param>
-/// <param name="Acknowledged">How far it has the log.</param>
-/// <param name="ShutAt">Where the log ended when it was shut out; null while it may come.</param>
+/// <summary>The primary's view of another node.</summary>
+/// <param name="IsWaiting">True if the node's server is running and has asked for permission to replicate.</param>
+/// <param name="IsOnline">True if it is connected and synchronized, so that its acknowledgments count.</param>
+/// <param name="IsGone">True if it has not been online for some time.</param>
+/// <param name="Acknowledged">The replication offset that it has acknowledged.</param>
+/// <param name="ShutAt">The primary's offset when the node was locked out; null while it may connect.</param>
 public sealed record FollowerSeen(
     string Node, bool IsWaiting, bool IsOnline, bool IsGone, ulong Acknowledged, ulong? ShutAt);
 
-/// <summary>The next step of a primary that looks after the voters: a closed family.</summary>
+/// <summary>The next step that <see cref="RedisVoterMachine"/> asks the primary to take.</summary>
 public abstract record VoterStep
 {
     private VoterStep()
     {
     }
 
-    /// <summary>Nothing is to be done.</summary>
-    /// <param name="HasCopy">Somebody is there who has each write, too.</param>
+    /// <summary>Do nothing.</summary>
+    /// <param name="HasCopy">True if at least one replica is online and receiving the writes.</param>
     public sealed record Rest(bool HasCopy) : VoterStep;
 
-    /// <summary>Shut these out: from then on they acknowledge nothing.</summary>
+    /// <summary>Lock these replicas out, so that they can no longer acknowledge writes.</summary>
     public sealed record Shut(ValueList<string> Nodes) : VoterStep;
 
-    /// <summary>Let these in again: nobody else is there.</summary>
+    /// <summary>Allow these locked-out replicas to connect again, because no other replica is online.</summary>
     public sealed record Open(ValueList<string> Nodes) : VoterStep;
 
-    /// <summary>Commit this record, and then let in who is new in it.</summary>
+    /// <summary>Commit this sync record, and then allow the replicas that it adds to connect.</summary>
     public sealed record Commit(SyncRecord Record) : VoterStep;
 }
 
-/// <summary>Decides who may acknowledge writes: pure. A client's WAIT counts each replica, whichever that is. So only
-/// those that the committed record names are let in, and one is taken off it when it is surely shut out, and somebody
-/// else has all that it may have had alone. Whatever moment the primary is lost at, each write that a client waited for
-/// is on one of the record's voters.</summary>
+/// <summary>Pure logic that maintains the voters: the replicas that may acknowledge writes.</summary>
+/// <remarks>WAIT counts any connected replica, so only the replicas in the committed sync record are allowed to
+/// connect. A voter is removed only after it has been locked out and another replica has everything that it alone may
+/// have had. So whenever the primary fails, every write confirmed by WAIT is on at least one of the record's
+/// voters.</remarks>
 public static class RedisVoterMachine
 {
-    /// <summary>The next step.</summary>
-    /// <param name="self">The primary.</param>
-    /// <param name="record">What is committed. It is among its own voters until somebody has what it had when it was
-    /// promoted.</param>
+    /// <summary>Returns the primary's next step.</summary>
+    /// <param name="self">The primary's node name.</param>
+    /// <param name="record">The committed sync record. The primary itself remains a voter until a replica has all the
+    /// data that it had at promotion.</param>
     /// <param name="others">All other nodes.</param>
     public static VoterStep Next(string self, SyncRecord record, ValueList<FollowerSeen> others)
     {
@@ -77,12 +77,12 @@ public static class RedisVoterMachine
             : new VoterStep.Rest(sure.Count > 0);
     }
 
-    /// <summary>The record of a promotion. Its voters stay: what was acknowledged before is where it was, and the new
-    /// primary has all of it.</summary>
-    /// <param name="self">Who is promoted.</param>
-    /// <param name="record">The record before; null for the first promotion.</param>
-    /// <param name="identity">Which database it is.</param>
-    /// <param name="offset">Where its log ends.</param>
+    /// <summary>Returns the sync record for a promotion. The previous voters are kept, because they still hold the
+    /// previously acknowledged writes, and the new primary has all of those.</summary>
+    /// <param name="self">The node being promoted.</param>
+    /// <param name="record">The previous record; null for the first promotion.</param>
+    /// <param name="identity">The database identifier.</param>
+    /// <param name="offset">The new primary's replication offset.</param>
     public static SyncRecord AtPromotion(string self, SyncRecord? record, ulong identity, ulong offset) => new(
         (record?.Serial ?? 0) + 1, identity, self, SyncRecord.Sorted([.. record?.Voters ?? [], self]), Needed: 1,
         new WalPosition((record?.Reached.Timeline ?? 0) + 1, offset));

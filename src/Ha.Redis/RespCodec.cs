@@ -5,17 +5,17 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Redis;
 
-/// <summary>Commands and answers on the wire, of Redis and Valkey: version 2 of their protocol, which all of them speak
-/// until a client asks for another.</summary>
+/// <summary>Encodes commands and decodes replies in RESP2, the default wire protocol of all Redis and Valkey
+/// versions.</summary>
 public static class RespCodec
 {
-    /// <summary>Longest answer that is read.</summary>
+    /// <summary>The maximum size of a reply, in bytes.</summary>
     public const int MaxBytes = 64 << 20;
 
     private const int MaxDepth = 8;
     private const int MaxItems = 1 << 20;
 
-    /// <summary>A command with its words.</summary>
+    /// <summary>Encodes a command and its arguments.</summary>
     public static byte[] Encode(params IReadOnlyList<string> words)
     {
         using var bytes = new MemoryStream();
@@ -32,11 +32,11 @@ public static class RespCodec
         return bytes.ToArray();
     }
 
-    /// <summary>Reads one answer from the beginning of bytes that anybody may have sent.</summary>
-    /// <param name="bytes">What has come so far.</param>
-    /// <param name="reply">The answer; null where it is not whole.</param>
-    /// <param name="used">Its length.</param>
-    /// <returns>False for what is no answer. Throws nothing.</returns>
+    /// <summary>Decodes one reply from the start of untrusted input.</summary>
+    /// <param name="bytes">The bytes received so far.</param>
+    /// <param name="reply">The reply; null if more bytes are needed.</param>
+    /// <param name="used">The length of the reply in bytes.</param>
+    /// <returns>False if the input is malformed. Never throws.</returns>
     public static bool TryDecode(ReadOnlySpan<byte> bytes, out RespReply? reply, out int used)
     {
         used = 0;

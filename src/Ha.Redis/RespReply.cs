@@ -2,25 +2,25 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Redis;
 
-/// <summary>What a server answers to a command: a closed family.</summary>
+/// <summary>A RESP2 reply from a Redis server.</summary>
 public abstract record RespReply
 {
     private RespReply()
     {
     }
 
-    /// <summary>A text, also one such as OK.</summary>
+    /// <summary>A bulk string, or a simple string such as OK.</summary>
     public sealed record Text(string Value) : RespReply;
 
-    /// <summary>A whole number.</summary>
+    /// <summary>An integer reply.</summary>
     public sealed record Number(long Value) : RespReply;
 
-    /// <summary>It was not done. Begins with a word such as READONLY.</summary>
+    /// <summary>An error reply. The reason starts with an error code such as READONLY.</summary>
     public sealed record Refusal(string Reason) : RespReply;
 
-    /// <summary>Several answers.</summary>
+    /// <summary>An array of replies.</summary>
     public sealed record Items(ValueList<RespReply> Values) : RespReply;
 
-    /// <summary>Nothing is there.</summary>
+    /// <summary>A null reply.</summary>
     public sealed record None : RespReply;
 }

@@ -2,9 +2,9 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation;
 
-/// <summary>When all is well and quiet, one thing more goes wrong, and must be mended within a bound of its own: L4,
-/// L5,
-/// L7 to L10. Each seed takes one of them.</summary>
+/// <summary>The last phase of a seeded run: injects one more fault into the healed, idle cluster and checks that the
+/// cluster recovers within a time limit. Each seed checks one of the liveness invariants L4, L5 and L7 to L10 (see
+/// <c>InvariantTable</c>).</summary>
 internal sealed class FinalExam(SimulatedCluster cluster, Random random, Func<bool> isServed, Func<bool> isFormed)
 {
     private static readonly TimeSpan s_recovery = TimeSpan.FromSeconds(20);
@@ -20,7 +20,7 @@ internal sealed class FinalExam(SimulatedCluster cluster, Random random, Func<bo
 
     private bool IsBroken => cluster.World.Violation.Length > 0;
 
-    /// <summary>Takes it.</summary>
+    /// <summary>Picks one fault at random, injects it and waits for the recovery.</summary>
     public void Take()
     {
         var hosts = cluster.Hosts.ToList();
@@ -49,7 +49,8 @@ internal sealed class FinalExam(SimulatedCluster cluster, Random random, Func<bo
         }
     }
 
-    // One of three hosts is not for the database, and the server, which it must not be with, may stay on the last one.
+    // With three hosts, the database may be banned from n2 and also kept apart from the "server" resource. Draining n1
+    // or n3 then leaves one candidate host, which "server" may occupy, so the database is not guaranteed to run.
     private bool IsLastPlace(SimulatedHost host) => cluster.Hosts.Count() == 3 && host.Name != "n2"
         && host.View!.Cib.Configuration.Constraints.Count(constraint => constraint.Id is "not-there" or "never") == 2;
 
@@ -62,12 +63,14 @@ internal sealed class FinalExam(SimulatedCluster cluster, Random random, Func<bo
             var (host, resource) = running[random.Next(running.Count)];
             cluster.Tell("", $"{resource} dies on {host.Name}");
             host.Stop(resource);
-            // Alone, a node on which it failed too often waits for its failure time-out.
+            // In a single-node cluster, a resource that has reached its migration threshold restarts only after the
+            // failure timeout, so allow more time.
             Within(cluster.Hosts.Count() > 1 ? s_recovery : s_expiry, "L4: what failed is not recovered", isServed);
         }
     }
 
-    // Without a majority of the others the node itself must come back first: its fencing switches it on again.
+    // If the other nodes have no majority, the lost node must come back first. Fencing reboots it, which powers it on
+    // again.
     private void Lose(SimulatedHost host, string what)
     {
         cluster.PowerOff(host.Name);
@@ -94,7 +97,7 @@ internal sealed class FinalExam(SimulatedCluster cluster, Random random, Func<bo
         Within(s_diskBack, "L10: a disk that can be written again does not bring its node back", isFormed);
     }
 
-    // It was away for hundreds of changes, and they go on while it comes back.
+    // The node's daemon is down while changes are committed, and restarts while more changes keep arriving.
     private void CatchUp(SimulatedHost host, SimulatedHost coordinator)
     {
         cluster.KillProgram(host.Name);
@@ -115,7 +118,7 @@ internal sealed class FinalExam(SimulatedCluster cluster, Random random, Func<bo
 
     private void Within(TimeSpan bound, string what, Func<bool> isReached)
     {
-        // What has just happened is seen at the earliest a moment later.
+        // Let a moment pass first: right after the fault, the condition may still be true from before.
         cluster.Scheduler.RunUntil(() => IsBroken, TimeSpan.FromMilliseconds(10));
         if (!IsBroken && !cluster.Scheduler.RunUntil(() => IsBroken || isReached(), bound))
         {

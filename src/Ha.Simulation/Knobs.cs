@@ -2,52 +2,54 @@ using Ha.Simulation.Engine;
 
 namespace Ha.Simulation;
 
-/// <summary>What differs from run to run beside the faults that come by schedule: limits so small that rare branches
-/// are
-/// common, and an engine with habits.</summary>
+/// <summary>Per-run settings that vary independently of the fault schedule: very small limits, which make rare code
+/// paths common, and persistent misbehavior of the cluster engine.</summary>
 public sealed record Knobs
 {
-    /// <summary>As in production.</summary>
+    /// <summary>Production settings, with a well-behaved engine.</summary>
     public static Knobs Quiet { get; } = new();
 
-    /// <summary>The engine's habits.</summary>
+    /// <summary>How the cluster engine misbehaves throughout the run.</summary>
     public EngineFaults Engine { get; init; } = EngineFaults.None;
 
-    /// <summary>The embedded engine carries the cluster; else corosync.</summary>
+    /// <summary>True if the cluster uses the embedded engine, false for corosync.</summary>
     public bool IsEmbedded { get; init; }
 
-    /// <summary>The longest that a sync of a healthy disk takes.</summary>
+    /// <summary>The maximum duration of an fsync on a healthy disk.</summary>
     public TimeSpan LongestSync { get; init; } = TimeSpan.FromMilliseconds(4);
 
-    /// <summary>How long a replica waits for the others' word.</summary>
+    /// <summary>How long a replica waits for the other members' status messages while an epoch forms.</summary>
     public TimeSpan StatusTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long the first epoch waits for all.</summary>
+    /// <summary>How long the first epoch after a cold start waits for all nodes.</summary>
     public TimeSpan ColdTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Committed entries beside the snapshot before it is renewed.</summary>
+    /// <summary>The number of committed log entries after which a new snapshot is written.</summary>
     public int EntriesBeforeSnapshot { get; init; } = 2000;
 
-    /// <summary>Changes between two comparisons of all states.</summary>
+    /// <summary>The number of log entries between two comparisons of the replicas' state digests.</summary>
     public int EntriesBetweenDigests { get; init; } = 500;
 
-    /// <summary>Bytes of entries in one message of a transfer.</summary>
+    /// <summary>The maximum bytes of log entries in one message of a log transfer.</summary>
     public int ChunkBytes { get; init; } = 48 * 1024;
 
-    /// <summary>How often a node sends a message to itself, and how long it waits for it.</summary>
+    /// <summary>How often a node sends itself an echo message through the engine, and how long it waits for the
+    /// delivery.</summary>
     public (TimeSpan Interval, TimeSpan Timeout) Echo { get; init; } =
         (TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(10));
 
-    /// <summary>The same for a life of days, in which an hour without faults must cost little.</summary>
+    /// <summary>Returns these settings adapted for a run of several simulated days, in which an hour without faults
+    /// must be cheap to simulate.</summary>
     public Knobs ForLongLife() => this with
     {
         Echo = (TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(5)),
 
-        // Its engines greet each other some times a second.
+        // Embedded engines exchange several heartbeats per second, which is too expensive to simulate for days.
         IsEmbedded = false,
     };
 
-    /// <summary>The knobs of a seed: each is turned in a part of the seeds only.</summary>
+    /// <summary>Draws the settings for a seed. Most settings differ from their default in only a fraction of the
+    /// seeds.</summary>
     public static Knobs Of(Random random)
     {
         bool Turned(int percent) => random.Next(100) < percent;

@@ -2,17 +2,18 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation;
 
-/// <summary>Configurations of simulated clusters: what there is in each, and what differs by chance.</summary>
+/// <summary>Builds the configurations of simulated clusters: a fixed set of resources, plus options and constraints
+/// chosen at random.</summary>
 public static class Scenario
 {
     private static readonly TimeSpan s_rareMonitor = TimeSpan.FromMinutes(5);
 
-    /// <summary>Names of the hosts: n1, n2, ...</summary>
+    /// <summary>Returns the host names n1, n2, and so on.</summary>
     public static ValueList<string> Hosts(int count) =>
         Enumerable.Range(1, count).Select(number => $"n{number}").ToValueList();
 
-    /// <summary>A cluster with a group, an ordered pair and fencing; quorum policies, limits and constraints by
-    /// chance.</summary>
+    /// <summary>Returns the base configuration: a group, two ordered resources and a fence device. The no-quorum
+    /// policy, limits and extra constraints are chosen at random.</summary>
     public static Configuration Configuration(Random random, int nodes)
     {
         var constraints = new List<Constraint>
@@ -59,10 +60,11 @@ public static class Scenario
         };
     }
 
-    /// <summary>What there is in a seed's cluster beside that: clones in half of them, virtual routers in a few. It is
-    /// there in every configuration that the seed's persons bring.</summary>
-    /// <param name="random">The seed's stream for it.</param>
-    /// <param name="isQuiet">Nothing that talks many times in a second.</param>
+    /// <summary>Chooses what a seed adds to the base configuration (clones in about half of the seeds, virtual routers
+    /// in a few) and returns a configuration generator. Every configuration that is applied during the run contains the
+    /// same additions.</summary>
+    /// <param name="random">The seed's random stream for this choice.</param>
+    /// <param name="isQuiet">True to leave out virtual routers, which send many messages per second.</param>
     public static Func<Random, int, Configuration> Of(Random random, bool isQuiet)
     {
         var hasRouters = random.Next(16) == 0 && !isQuiet;
@@ -77,7 +79,7 @@ public static class Scenario
         };
     }
 
-    /// <summary>How many instances of a clone shall run in the end.</summary>
+    /// <summary>Returns the number of instances of a clone that must run once the cluster has healed.</summary>
     public static int CountOf(Clone clone, int nodes) =>
         clone.Meta.SelectMany(set => set.Values).FirstOrDefault(pair => pair.Name == "clone-max").Value is { } most
             ? Math.Min(nodes, int.Parse(most, null)) : nodes;
@@ -91,8 +93,8 @@ public static class Scenario
         Child = Resource("cache", TimeSpan.FromSeconds(5)),
     };
 
-    // A store with one primary, which may hear of everything that happens to it: who is to be promoted is said by
-    // places.
+    // Adds a promotable clone with one primary, optionally with clone notifications. Location constraints on the
+    // promoted role decide which instance is promoted.
     private static Configuration WithStore(Configuration all, Random random, int nodes, bool isTold)
     {
         var store = (Primitive)Resource("store", TimeSpan.FromSeconds(6));
@@ -126,8 +128,8 @@ public static class Scenario
         };
     }
 
-    /// <summary>The same without any fencing device: the hosts' watchdogs are all there is, where a majority outlives a
-    /// host.</summary>
+    /// <summary>Returns the base configuration with watchdog self-fencing instead of a fence device. With fewer than
+    /// three nodes no majority survives the loss of a node, so the base configuration is returned unchanged.</summary>
     public static Configuration WithWatchdogs(Random random, int nodes)
     {
         var all = Configuration(random, nodes);
@@ -141,7 +143,8 @@ public static class Scenario
         };
     }
 
-    /// <summary>The same with two virtual routers: a free one and a fenced one.</summary>
+    /// <summary>Returns the base configuration plus two virtual routers, one of class "free" and one of class
+    /// "fenced".</summary>
     public static Configuration WithRouters(Random random, int nodes)
     {
         var all = Configuration(random, nodes);
@@ -153,7 +156,7 @@ public static class Scenario
         };
     }
 
-    /// <summary>The same, with each resource looked at every five minutes.</summary>
+    /// <summary>Returns the configuration with every recurring monitor slowed to about five minutes.</summary>
     public static Configuration WithRareMonitors(Configuration configuration) => configuration with
     {
         Resources = configuration.Resources.Select(WithRareMonitors).ToValueList(),
@@ -165,7 +168,8 @@ public static class Scenario
         {
             Operations = primitive.Operations.Select((operation, index) => operation with
             {
-                // Two of one resource that came at the same interval would be one.
+                // Two monitors of one resource with the same interval would count as one operation, so offset the
+                // intervals.
                 Interval = operation.Interval > TimeSpan.Zero
                     ? s_rareMonitor + TimeSpan.FromSeconds(index) : TimeSpan.Zero,
             }).ToValueList(),

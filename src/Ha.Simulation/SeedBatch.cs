@@ -2,36 +2,37 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation;
 
-/// <summary>Many seeds, on all cores, and what they add up to.</summary>
-/// <param name="Seeds">How many ran.</param>
-/// <param name="Hours">Simulated hours.</param>
-/// <param name="Faults">Injected faults.</param>
-/// <param name="Events">Steps of all schedulers.</param>
-/// <param name="LongestHealing">The longest that all was not well after the faults.</param>
-/// <param name="LongestForming">The longest without an epoch of all after the faults.</param>
-/// <param name="Problems">Seed and problem of those that failed, by seed.</param>
+/// <summary>Runs many seeds in parallel on all cores and holds their totals.</summary>
+/// <param name="Seeds">The number of seeds that ran.</param>
+/// <param name="Hours">Total simulated hours.</param>
+/// <param name="Faults">The number of injected faults.</param>
+/// <param name="Events">Total steps of all simulation schedulers.</param>
+/// <param name="LongestHealing">The longest time from the end of the faults until a cluster was healthy.</param>
+/// <param name="LongestForming">The longest time from the end of the faults until all nodes were in one epoch.</param>
+/// <param name="Problems">The seed and the violation of each failed run.</param>
 public sealed record SeedBatch(
     int Seeds, double Hours, long Faults, long Events, TimeSpan LongestHealing, TimeSpan LongestForming,
     ValueList<(int Seed, string Problem)> Problems)
 {
-    /// <summary>Every so many seeds one runs twice, the second time with each replica working for itself: the same seed
-    /// gives the same run.</summary>
+    /// <summary>One seed in this many runs twice to check that runs are deterministic. The second run disables the
+    /// cache that the replicas share.</summary>
     private const int SeedsBetweenDoubles = 100;
 
-    /// <summary>Nothing has run yet.</summary>
+    /// <summary>The totals of an empty batch.</summary>
     public static SeedBatch None { get; } = new(0, 0, 0, 0, TimeSpan.Zero, TimeSpan.Zero, []);
 
-    /// <summary>How many seeds ran twice, and gave the same trace.</summary>
+    /// <summary>The number of seeds that ran twice so that their trace hashes could be compared.</summary>
     public int Doubles { get; init; }
 
-    /// <summary>Runs seeds in the order of their numbers.</summary>
-    /// <param name="first">The first.</param>
-    /// <param name="count">How many.</param>
-    /// <param name="mostProblems">No new seed begins after so many problems.</param>
-    /// <param name="onProblem">Told of each run that failed.</param>
-    /// <param name="life">How long each cluster lives with faults far apart; zero for a short life of many.</param>
-    /// <param name="cancel">No new seed begins afterwards.</param>
-    /// <param name="isWanted">Leaves out the others; null for all.</param>
+    /// <summary>Runs a range of consecutive seeds.</summary>
+    /// <param name="first">The first seed.</param>
+    /// <param name="count">The number of seeds.</param>
+    /// <param name="mostProblems">No more seeds are started after this many failures.</param>
+    /// <param name="onProblem">Called for each failed run.</param>
+    /// <param name="life">The simulated duration of a long run with widely spaced faults; zero for a short run with
+    /// dense faults.</param>
+    /// <param name="cancel">Stops further seeds from starting.</param>
+    /// <param name="isWanted">Selects the seeds to run; null runs all.</param>
     public static SeedBatch Run(
         int first, int count, int mostProblems = 1, Action<SeedRun>? onProblem = null, TimeSpan life = default,
         CancellationToken cancel = default, Func<int, bool>? isWanted = null)
@@ -81,7 +82,7 @@ public sealed record SeedBatch(
         $"{Seeds} seeds, {Hours:0.0} simulated hours, {Faults} faults, {Events} events, healed after {LongestHealing.TotalSeconds:0} s at most, "
         + $"formed after {LongestForming.TotalSeconds:0} s at most, {Doubles} run twice alike, {Problems.Count} problems";
 
-    /// <summary>Both together.</summary>
+    /// <summary>Returns the combined totals of this batch and another.</summary>
     public SeedBatch And(SeedBatch other) => new(
         Seeds + other.Seeds, Hours + other.Hours, Faults + other.Faults, Events + other.Events,
         LongestHealing > other.LongestHealing ? LongestHealing : other.LongestHealing,

@@ -6,34 +6,37 @@ using Ha.Simulation.Faults;
 
 namespace Ha.Simulation;
 
-/// <summary>One seed: a cluster of 1 to 7 nodes, faults by chance while safety is checked after every event; then all
-/// faults end, and everything must become well by itself.</summary>
+/// <summary>One simulation run, fully determined by its seed. A cluster of 1 to 7 nodes suffers random faults while the
+/// safety invariants are checked after every event. Then all faults end, and the cluster must recover by
+/// itself.</summary>
 public sealed class SeedRun : IDisposable
 {
-    /// <summary>A run takes fifty thousand steps; so many are a storm.</summary>
+    /// <summary>The step limit of a run. A typical run takes 50,000 steps, so reaching the limit indicates a livelock
+    /// or a message storm.</summary>
     private const long MostSteps = 1_500_000;
 
-    /// <summary>An hour of a long life takes ten thousand.</summary>
+    /// <summary>Extra steps allowed per simulated hour of a long run. A typical hour takes 10,000.</summary>
     private const long MostStepsOfHour = 200_000;
 
-    /// <summary>In one of so many runs the production store writes real files beside the simulated disks.</summary>
+    /// <summary>In one run out of this many, the production log store mirrors the simulated disks to real
+    /// files.</summary>
     private const int SeedsBetweenRealFiles = 50;
 
     private static readonly TimeSpan s_boot = TimeSpan.FromSeconds(40);
     private static readonly TimeSpan s_firstStarts = TimeSpan.FromSeconds(15);
 
-    /// <summary>Within this after the last fault an epoch with all nodes is active (L2): detection, boots, and the
-    /// time-outs of forming.</summary>
+    /// <summary>The time after the last fault within which an epoch with all nodes must be active (invariant L2). It
+    /// covers failure detection, reboots and the timeouts of epoch formation.</summary>
     public static readonly TimeSpan FormationBound = TimeSpan.FromSeconds(90);
 
-    /// <summary>Within this after the last fault everything must be well (L1, L12): fencing with its retries, failure
-    /// time-outs, starts.</summary>
+    /// <summary>The time allowed for the cluster to become healthy once the faults have ended (invariants L1 and L12).
+    /// It covers fencing with retries, failure timeouts and resource starts.</summary>
     public static readonly TimeSpan HealingBound = TimeSpan.FromSeconds(600);
 
-    // Failures expire after 20 s; what was banned for them is free again then, and may move.
+    // Failures expire after 20 s. A resource that was banned from a node because of them may then move back.
     private static readonly TimeSpan s_expiry = TimeSpan.FromSeconds(25);
 
-    // What persons asked for in the last moment is answered by then.
+    // Long enough for last-moment administrator requests to be answered; their deadline is 20 s.
     private static readonly TimeSpan s_lastAnswers = TimeSpan.FromSeconds(21);
     private static readonly TimeSpan s_quiet = TimeSpan.FromSeconds(30);
 
@@ -45,19 +48,20 @@ public sealed class SeedRun : IDisposable
     private readonly long _mostSteps;
     private (Cib? Cib, long Now, bool IsSettled) _planned;
 
-    /// <summary>A run that has not begun, with the faults of its seed.</summary>
+    /// <summary>Prepares a run with the fault schedule of its seed.</summary>
     public SeedRun(int seed)
         : this(seed, null)
     {
     }
 
-    /// <summary>A run with these faults in the place of its seed's own; null for its own.</summary>
-    /// <param name="seed">Of all that is random.</param>
-    /// <param name="faults">What breaks.</param>
-    /// <param name="configuration">What is configured, by chance and number of nodes; null for the usual
-    /// scenario.</param>
-    /// <param name="life">How long the cluster lives with faults far apart; zero for a short life of many.</param>
-    /// <param name="isEmbedded">The embedded engine carries it, or corosync; null for what the seed says.</param>
+    /// <summary>Prepares a run, optionally overriding what the seed would choose.</summary>
+    /// <param name="seed">The seed of all random choices.</param>
+    /// <param name="faults">The fault schedule; null for the seed's own.</param>
+    /// <param name="configuration">Generates a configuration from a random stream and the node count; null for the
+    /// standard scenario.</param>
+    /// <param name="life">The simulated duration of a long run with widely spaced faults; zero for a short run with
+    /// dense faults.</param>
+    /// <param name="isEmbedded">True for the embedded engine, false for corosync, null to let the seed choose.</param>
     public SeedRun(
         int seed, ValueList<Fault>? faults, Func<Random, int, Configuration>? configuration = null,
         TimeSpan life = default, bool? isEmbedded = null)
@@ -84,37 +88,40 @@ public sealed class SeedRun : IDisposable
         Cluster.Watch(_injector.Ambushes);
     }
 
-    /// <summary>The seed.</summary>
+    /// <summary>The seed that determines this run.</summary>
     public int Seed { get; }
 
-    /// <summary>How many nodes there are.</summary>
+    /// <summary>The number of nodes.</summary>
     public int Count { get; }
 
-    /// <summary>The cluster.</summary>
+    /// <summary>The simulated cluster.</summary>
     public SimulatedCluster Cluster { get; }
 
-    /// <summary>The faults.</summary>
+    /// <summary>The fault schedule.</summary>
     public ValueList<Fault> Faults { get; }
 
-    /// <summary>Replicas share what they would all work out alike; a run gives the same without it.</summary>
+    /// <summary>True if the replicas share a cache of results that they would all compute identically. This affects
+    /// only the speed of the run, not its outcome.</summary>
     public bool IsSharing { get; set; } = true;
 
-    /// <summary>How many of <see cref="Faults"/> came before the end or the first violation.</summary>
+    /// <summary>The number of <see cref="Faults"/> that were injected before the run ended or hit its first
+    /// violation.</summary>
     public int FaultCount => _injector.Injected;
 
-    /// <summary>How many of those broke something, or asked for something.</summary>
+    /// <summary>The number of injected faults that were failures or administrator requests, not repairs.</summary>
     public int BreakCount => Faults.Take(FaultCount).Count(fault => !fault.IsRepair);
 
-    /// <summary>What went wrong first; empty for nothing.</summary>
+    /// <summary>The first invariant violation; empty if there was none.</summary>
     public string Problem { get; private set; } = "";
 
-    /// <summary>How long after the faults all was well.</summary>
+    /// <summary>The time from the end of the faults until the cluster was healthy.</summary>
     public TimeSpan HealedAfter { get; private set; }
 
-    /// <summary>How long after the faults all were in one epoch.</summary>
+    /// <summary>The time from the end of the faults until all nodes were in one epoch.</summary>
     public TimeSpan FormedAfter { get; private set; }
 
-    // In the end a brief run either takes the exam or shows that it stays as it is; others do both.
+    // A brief run ends with either the liveness check or the stability check, depending on its seed. Other runs do
+    // both.
     private bool TakesExam => !_isBrief || Seed % 2 == 0;
 
     private bool StaysAsItIs => !_isBrief || Seed % 2 != 0;
@@ -134,7 +141,7 @@ public sealed class SeedRun : IDisposable
         }
     }
 
-    /// <summary>Runs from the beginning to the end.</summary>
+    /// <summary>Runs the whole simulation and sets <see cref="Problem"/>.</summary>
     public SeedRun Run()
     {
         using var shared = IsSharing ? SharedWork.Begin() : null;
@@ -156,7 +163,7 @@ public sealed class SeedRun : IDisposable
         return this;
     }
 
-    /// <summary>Nobody goes on with its cluster.</summary>
+    /// <summary>Releases the cluster's actor systems for reuse. The cluster cannot run afterwards.</summary>
     public void Dispose() => Cluster.Dispose();
 
     private void Mirror(bool isOn)
@@ -197,7 +204,8 @@ public sealed class SeedRun : IDisposable
         }
     }
 
-    // Most have two nodes or three, as most clusters do: many more runs fit into the same time.
+    // Most brief runs have two or three nodes, like most real clusters. Small clusters are also much faster to
+    // simulate.
     private static int SizeOfBrief(Random random) => random.Next(10) switch
     {
         0 => 1,
@@ -206,18 +214,19 @@ public sealed class SeedRun : IDisposable
         _ => 4 + random.Next(4),
     };
 
-    // A brief run does not wait for the time to pass in which nothing happens any more.
+    // A brief run continues as soon as the condition holds; other runs wait for the full time.
     private void Begin(TimeSpan time, Func<bool> isReached) =>
         Cluster.Scheduler.RunUntil(() => IsBroken || (_isBrief && isReached()), time);
 
-    /// <summary>Seed, problem and the last lines of the story.</summary>
+    /// <summary>Returns a failure report: the seed, the violation, the injected faults and the last lines of the
+    /// timeline.</summary>
     public string Explain(int lines = 80) =>
         $"seed {Seed}, {Count} nodes on {(Cluster.Knobs.IsEmbedded ? "the embedded engine" : "corosync")}, {Faults.Count} faults: "
         + $"{Problem}\n  faults:\n    "
         + string.Join("\n    ", Faults.Take(FaultCount)) + "\n"
         + Cluster.Story.Render([.. Cluster.Hosts.Select(host => host.Name)], lines);
 
-    /// <summary>The same seed gave another trace.</summary>
+    /// <summary>Marks the run as failed because a second run of the same seed produced a different trace.</summary>
     internal void Deviate() => Problem = Problem.Length == 0 ? "the same seed gave another run" : Problem;
 
     private void Until(TimeSpan at) => Cluster.Scheduler.RunUntil(() => IsBroken, at - Cluster.Scheduler.Now);
@@ -250,6 +259,7 @@ public sealed class SeedRun : IDisposable
         }
     }
 
+    /// <summary>Restores the original configuration and undoes maintenance mode, drains and target roles.</summary>
     private void Normalize()
     {
         var wanted = _injector.TakenBack()
@@ -305,7 +315,7 @@ public sealed class SeedRun : IDisposable
         return IsFormed() && IsServed() && IsServedByAll();
     }
 
-    // Clones have all their instances, and what has an address has it.
+    // True if every clone runs all its instances and every virtual router's address is on exactly one host.
     private bool IsServedByAll()
     {
         foreach (var resource in _configuration.Resources)
@@ -339,7 +349,7 @@ public sealed class SeedRun : IDisposable
         return !_hasStore || Cluster.World.PromotedCountOf("store") == 1;
     }
 
-    // L6: once old failures have expired, too, what has settled stays as it is.
+    // Checks invariant L6: once old failures have expired, a settled cluster must not move any resource.
     private void StaySettled()
     {
         Wait("L1: the plan is not empty", HealingBound, IsSettled);
@@ -363,7 +373,7 @@ public sealed class SeedRun : IDisposable
         && view.Cib.Status.Fencing.All(record => record.State != FencingState.Pending)
         && IsSettledAt(view.Cib, host.Seconds);
 
-    // Asked after each step: the answer changes with the state and with the second alone.
+    // Called after every step, so the result is cached. It depends only on the CIB and the current second.
     private bool IsSettledAt(Cib cib, long now)
     {
         if (!ReferenceEquals(_planned.Cib, cib) || _planned.Now != now)
@@ -385,7 +395,7 @@ public sealed class SeedRun : IDisposable
         }
     }
 
-    // What the coordinator has to say about it.
+    // Describes the coordinator's current plan, for the violation message.
     private string Why()
     {
         if (Coordinator is not { View: { } view } host)

@@ -1,10 +1,10 @@
 namespace Ha.Simulation;
 
-/// <summary>One stream of random numbers for each subject: what one subject draws does not change what another gets, so
-/// that a fault can be left out of a run and the rest stays as it was.</summary>
+/// <summary>Derives an independent random stream for each purpose from one seed. Draws from one stream do not affect
+/// the others, so a fault can be removed from a run without changing the remaining random choices.</summary>
 public sealed class SeedStreams(long seed)
 {
-    /// <summary>A subject's stream, from its beginning.</summary>
+    /// <summary>Returns a new generator positioned at the start of the named stream.</summary>
     public Random Of(string subject) => new(unchecked((int)Hash(subject)));
 
     private ulong Hash(string subject)
@@ -18,7 +18,7 @@ public sealed class SeedStreams(long seed)
         return hash;
     }
 
-    // The finalizer of SplitMix64: neighbouring seeds give unrelated streams.
+    // The SplitMix64 finalizer, so that adjacent seeds give unrelated streams.
     private static ulong Mix(ulong value)
     {
         value += 0x9E3779B97F4A7C15;

@@ -13,8 +13,9 @@ using Ha.Simulation.Programs;
 
 namespace Ha.Simulation;
 
-/// <summary>A whole cluster in one thread under virtual time: production actors, machines and bytes over a simulated
-/// engine, disks, agents and power. One seed is one run.</summary>
+/// <summary>A whole cluster that runs on one thread in virtual time. It uses the production actors, state machines and
+/// wire encoding, with a simulated engine, disks, agents and power. The same seed always produces the same
+/// run.</summary>
 public sealed partial class SimulatedCluster : IDisposable
 {
     private readonly SortedDictionary<string, SimulatedHost> _hosts = new(StringComparer.Ordinal);
@@ -25,12 +26,12 @@ public sealed partial class SimulatedCluster : IDisposable
     private uint _process = 1000;
     private long _lastEpoch;
 
-    /// <summary>A cluster of hosts that are all off.</summary>
-    /// <param name="seed">Of all that is random.</param>
-    /// <param name="hosts">Their names, in the order of their numbers from 1 on.</param>
-    /// <param name="knobs">How this run differs.</param>
-    /// <param name="votes">Votes of each; one where not said.</param>
-    /// <param name="isQuick">Only that nothing runs twice is checked.</param>
+    /// <summary>Creates a cluster whose hosts are all powered off.</summary>
+    /// <param name="seed">The seed of all random choices.</param>
+    /// <param name="hosts">The host names, in order of node ID starting at 1.</param>
+    /// <param name="knobs">The settings of this run.</param>
+    /// <param name="votes">The votes of each host; null for one vote each.</param>
+    /// <param name="isQuick">True to check only the placement invariants, such as that no resource runs twice.</param>
     public SimulatedCluster(
         int seed, IReadOnlyList<string> hosts, Knobs knobs, IReadOnlyList<int>? votes = null, bool isQuick = false)
     {
@@ -63,22 +64,23 @@ public sealed partial class SimulatedCluster : IDisposable
         ];
     }
 
-    /// <summary>Virtual time.</summary>
+    /// <summary>The event loop that drives virtual time.</summary>
     public SimulatedScheduler Scheduler { get; }
 
-    /// <summary>How this run differs from others beside its faults.</summary>
+    /// <summary>The settings of this run.</summary>
     public Knobs Knobs { get; }
 
-    /// <summary>Random numbers by subject.</summary>
+    /// <summary>The seed's random streams.</summary>
     public SeedStreams Streams { get; }
 
-    /// <summary>The engine.</summary>
+    /// <summary>The simulated cluster engine and network.</summary>
     public ISimulatedNetwork Network { get; }
 
-    /// <summary>What is truly so.</summary>
+    /// <summary>The ground truth: which hosts have power and which resources really run.</summary>
     public SimulatedWorld World { get; }
 
-    /// <summary>Tests only: demotions and stops of fenced virtual routers are said to be done, and are not.</summary>
+    /// <summary>For tests only: if true, demoting or stopping a virtual router of class "fenced" reports success but
+    /// does nothing.</summary>
     public bool RoutersForgetRelease
     {
         get => Routers.ForgetsRelease;
@@ -89,54 +91,57 @@ public sealed partial class SimulatedCluster : IDisposable
 
     internal SimulatedNews News { get; }
 
-    /// <summary>Hosts that have the address of a virtual router now.</summary>
+    /// <summary>Returns the hosts that currently hold a virtual router's address.</summary>
     public IReadOnlyList<string> HoldersOf(string router) => Routers.Holders(router);
 
-    /// <summary>Who checks.</summary>
+    /// <summary>The invariant checkers.</summary>
     public IReadOnlyList<Witness> Witnesses { get; private set; }
 
-    /// <summary>What fencing does wrong now.</summary>
+    /// <summary>The faults that currently affect all fence devices.</summary>
     public FencingFaults FencingFaults { get; set; } = FencingFaults.None;
 
-    /// <summary>What one device does wrong with one request; null for what all do.</summary>
+    /// <summary>Returns the faults for one fencing request. If null, <see cref="FencingFaults"/> applies to every
+    /// request.</summary>
     public Func<FenceRequest, FencingFaults>? DeviceFaults { get; set; }
 
-    /// <summary>Told of each epoch when its first member is in it.</summary>
+    /// <summary>Called once per epoch, when its first member becomes active in it.</summary>
     public Action<EpochState.Active>? EpochBegan { get; set; }
 
-    /// <summary>An entry was altered on its way, and replicas may say so.</summary>
+    /// <summary>True once a log entry has been corrupted on purpose. Replicas may then log divergence errors without
+    /// failing the run.</summary>
     public bool IsAltered { get; set; }
 
-    /// <summary>How long a host that was fenced takes until its program runs again.</summary>
+    /// <summary>The range of time from fencing a host until its daemon runs again.</summary>
     public (TimeSpan Shortest, TimeSpan Longest) BootTime { get; init; } =
         (TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(15));
 
-    /// <summary>The time of the hosts' watchdogs; null where they have none.</summary>
+    /// <summary>The timeout of the hosts' watchdogs; null if the hosts have none.</summary>
     public TimeSpan? WatchdogTimeout { get; set; }
 
-    /// <summary>Hosts without any power supply: nothing brings them up.</summary>
+    /// <summary>Hosts whose power supply has failed. Attempts to boot them have no effect.</summary>
     public HashSet<string> Unfed { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The hosts by name.</summary>
+    /// <summary>All hosts, ordered by name.</summary>
     public IEnumerable<SimulatedHost> Hosts => _hosts.Values;
 
-    /// <summary>The story so far, for a person who looks for a bug.</summary>
+    /// <summary>The events of the run so far, for debugging.</summary>
     public Timeline Story { get; } = new();
 
-    /// <summary>Same seed, same hash.</summary>
+    /// <summary>A hash of all recorded events. Two runs of the same seed must have the same hash.</summary>
     public string TraceHash => _trace.ToString();
 
-    /// <summary>A host by name.</summary>
+    /// <summary>The host with the given name.</summary>
     public SimulatedHost this[string name] => _hosts[name];
 
-    /// <summary>Nobody runs it any more: what its programs sat in is used again. What there is to see stays.</summary>
+    /// <summary>Releases the daemons' actor systems for reuse. The cluster cannot run afterwards, but its results stay
+    /// readable.</summary>
     public void Dispose()
     {
         _programs.ForEach(program => program.Dispose());
         _programs.Clear();
     }
 
-    /// <summary>A host gets power; its engine and its program start.</summary>
+    /// <summary>Powers a host on and starts its engine and its daemon.</summary>
     public void Boot(string name)
     {
         var host = _hosts[name];
@@ -156,7 +161,7 @@ public sealed partial class SimulatedCluster : IDisposable
         StartProgram(name);
     }
 
-    /// <summary>A host loses power.</summary>
+    /// <summary>Cuts a host's power.</summary>
     public void PowerOff(string name)
     {
         var host = _hosts[name];
@@ -170,7 +175,7 @@ public sealed partial class SimulatedCluster : IDisposable
         }
     }
 
-    /// <summary>The program of a host ends at once; what runs there goes on.</summary>
+    /// <summary>Kills a host's daemon immediately. The resources on the host keep running.</summary>
     public void KillProgram(string name)
     {
         if (_hosts[name].Running is not null)
@@ -180,7 +185,7 @@ public sealed partial class SimulatedCluster : IDisposable
         }
     }
 
-    /// <summary>The program of a host starts.</summary>
+    /// <summary>Starts a host's daemon, unless it is already running or the host is off.</summary>
     public void StartProgram(string name)
     {
         var host = _hosts[name];
@@ -229,8 +234,8 @@ public sealed partial class SimulatedCluster : IDisposable
         host.Node = running.System.ActorOf(Props.Create(() => new NodeActor(hands)), name);
     }
 
-    /// <summary>A program stands still for a while, and with it its whole host where the engine stands still, too.
-    /// </summary>
+    /// <summary>Suspends a host's daemon for the given time. If <paramref name="withEngine"/> is true, the engine is
+    /// suspended too, as when the whole host freezes.</summary>
     public void Pause(string name, TimeSpan length, bool withEngine)
     {
         var host = _hosts[name];
@@ -262,7 +267,7 @@ public sealed partial class SimulatedCluster : IDisposable
         });
     }
 
-    /// <summary>A program that stands still goes on.</summary>
+    /// <summary>Resumes a suspended daemon.</summary>
     public void Resume(string name)
     {
         var host = _hosts[name];
@@ -275,7 +280,7 @@ public sealed partial class SimulatedCluster : IDisposable
         }
     }
 
-    /// <summary>A host's wall clock jumps.</summary>
+    /// <summary>Steps a host's wall clock forward or backward.</summary>
     public void JumpClock(string name, TimeSpan by)
     {
         var host = _hosts[name];
@@ -292,8 +297,8 @@ public sealed partial class SimulatedCluster : IDisposable
         }
     }
 
-    /// <summary>Somebody at a host wants a change.</summary>
-    /// <returns>False when nobody is there to be asked.</returns>
+    /// <summary>Submits a change on a host, as an administrator would.</summary>
+    /// <returns>False if the host's daemon is not running or is suspended.</returns>
     public bool Propose(string name, string requestId, CibChange change, Action<ChangeOutcome>? onAnswer = null)
     {
         var host = _hosts[name];
@@ -312,7 +317,8 @@ public sealed partial class SimulatedCluster : IDisposable
         return true;
     }
 
-    /// <summary>Asks a host's program for a change, if one runs.</summary>
+    /// <summary>Submits a change to a host's daemon, if it is running, without notifying the invariant
+    /// checkers.</summary>
     internal void Ask(SimulatedHost host, ReplicaMessage.Propose change, Action<ChangeOutcome> onAnswer)
     {
         if (host is { Running: { } running, Node: { } node })
@@ -321,8 +327,8 @@ public sealed partial class SimulatedCluster : IDisposable
         }
     }
 
-    /// <summary>Adds a line to the story, and to the trace.</summary>
-    /// <param name="host">Whom it is about; empty for all.</param>
+    /// <summary>Adds an event to the timeline and the trace hash.</summary>
+    /// <param name="host">The host concerned; empty for the whole cluster.</param>
     /// <param name="text">What happened.</param>
     public void Tell(string host, string text)
     {
@@ -331,7 +337,7 @@ public sealed partial class SimulatedCluster : IDisposable
         _trace.Add(at, host, text);
     }
 
-    /// <summary>An invariant does not hold.</summary>
+    /// <summary>Reports an invariant violation. Only the first violation of a run is kept.</summary>
     public void Violate(string what)
     {
         if (World.Violation.Length == 0)
@@ -342,7 +348,7 @@ public sealed partial class SimulatedCluster : IDisposable
         World.Violate(what);
     }
 
-    /// <summary>Somebody else sees everything, too.</summary>
+    /// <summary>Adds an observer that receives the same events as the invariant checkers.</summary>
     internal void Watch(Witness witness) => Witnesses = [.. Witnesses, witness];
 
     internal void Each(Action<Witness> tell)
@@ -376,7 +382,8 @@ public sealed partial class SimulatedCluster : IDisposable
         }
     }
 
-    // The host's init starts the program again. Who waits for its own watchdog does not end before.
+    // Simulates systemd restarting the daemon after it exits. A daemon with a watchdog does not exit while fencing of
+    // its own node is pending.
     private void RestartSoon(SimulatedHost host, int program) => Scheduler.After(TimeSpan.Zero, () =>
     {
         if (host.Program == program && host.Running is not null)

@@ -7,46 +7,48 @@ using Ha.Simulation.Programs;
 
 namespace Ha.Simulation;
 
-/// <summary>One host of a simulated cluster: its disk, and the program that runs there, if one does.</summary>
+/// <summary>One host of a simulated cluster, with its disk and its daemon, if one is running.</summary>
 public sealed class SimulatedHost(string name, uint number, SimulatedDisk disk, SimulatedHostTruth truth)
 {
-    /// <summary>Its name.</summary>
+    /// <summary>The host's node name.</summary>
     public string Name => name;
 
-    /// <summary>Its number in the engine.</summary>
+    /// <summary>The host's node ID in the cluster engine, starting at 1.</summary>
     public uint Number => number;
 
-    /// <summary>Its disk.</summary>
+    /// <summary>The disk that stores the host's log.</summary>
     public SimulatedDisk Disk => disk;
 
-    /// <summary>What is truly so on it.</summary>
+    /// <summary>The ground truth for this host: its power and the resources that really run on it.</summary>
     public SimulatedHostTruth Truth => truth;
 
-    /// <summary>How many programs ran here.</summary>
+    /// <summary>The number of times that a daemon has started on this host, which identifies the current
+    /// incarnation.</summary>
     public int Program { get; internal set; }
 
-    /// <summary>The running program; null when none runs.</summary>
+    /// <summary>The running daemon; null if there is none.</summary>
     public SimulatedProgram? Running { get; internal set; }
 
-    /// <summary>The running program's actors.</summary>
+    /// <summary>The root actor of the running daemon; null if there is none.</summary>
     public IActorRef? Node { get; internal set; }
 
-    /// <summary>What the running program sees; null when none runs.</summary>
+    /// <summary>The running daemon's latest replica view; null if there is none.</summary>
     public ReplicaView? View { get; internal set; }
 
-    /// <summary>When the view last stopped to be active, or a pause ended.</summary>
+    /// <summary>When the replica last left an active epoch or the daemon last resumed from a pause.</summary>
     public TimeSpan ChangedAt { get; internal set; }
 
-    /// <summary>When the view last moved: in that moment its actors may not have read it yet.</summary>
+    /// <summary>When <see cref="View"/> was last updated. At that instant, the daemon's other actors may not have
+    /// received the update yet.</summary>
     public TimeSpan MovedAt { get; internal set; }
 
-    /// <summary>What its agents do wrong now.</summary>
+    /// <summary>The faults that currently affect this host's resource agents.</summary>
     public AgentFaults AgentFaults { get; set; } = AgentFaults.None;
 
-    /// <summary>What was done to its wall clock.</summary>
+    /// <summary>The total offset by which the host's wall clock has been stepped.</summary>
     public TimeSpan WallClockJump { get; internal set; }
 
-    /// <summary>The second that it is by what the running program sees; 0 when none runs.</summary>
+    /// <summary>The cluster time in seconds according to the running daemon; 0 if there is none.</summary>
     public long Seconds => View is { } view && Running is { } running
         ? view.Seconds(running.Now, running.WallClock) : 0;
 

@@ -3,19 +3,19 @@ using Ha.Actors.Execution;
 
 namespace Ha.Simulation;
 
-/// <summary>What a host's init does: it tells programs to end, ends what is left of a host that shuts down, and starts
-/// both again.</summary>
+/// <summary>The part that simulates the init system: it stops daemons cleanly, shuts hosts down, and starts both
+/// again.</summary>
 public sealed partial class SimulatedCluster
 {
-    /// <summary>How long a program may be idle on its way out.</summary>
+    /// <summary>How long a daemon that is shutting down may go without making progress.</summary>
     private static readonly TimeSpan s_leaveTimeout = TimeSpan.FromSeconds(20);
 
     private static readonly TimeSpan s_boot = TimeSpan.FromSeconds(4);
 
-    /// <summary>A program is told to end in order.</summary>
-    /// <param name="name">Its host.</param>
-    /// <param name="keepsResources">It comes back at once: nothing is to be moved.</param>
-    /// <param name="away">How long it is away; zero where its host shuts down with it, and boots.</param>
+    /// <summary>Asks a daemon to shut down cleanly, and starts it again later.</summary>
+    /// <param name="name">The daemon's host.</param>
+    /// <param name="keepsResources">True for a restart that leaves the resources running in place.</param>
+    /// <param name="away">How long the daemon stays down; zero to reboot the host as well.</param>
     public void Leave(string name, bool keepsResources, TimeSpan away)
     {
         var host = _hosts[name];

@@ -6,13 +6,14 @@ using Ha.Simulation.Fakes;
 
 namespace Ha.Simulation;
 
-/// <summary>The cluster's side of what hands do: log, exit, agents, power.</summary>
+/// <summary>The part that handles the daemons' calls to the outside: logging, the watchdog, resource agents and
+/// power.</summary>
 public sealed partial class SimulatedCluster
 {
-    /// <summary>Stands for every secret of a simulated configuration: it must not show in any text.</summary>
+    /// <summary>The value of every secret in a simulated configuration. It must never appear in a log.</summary>
     public const string SecretMarker = "tH1s-1s-a-s3cret";
 
-    // The power switch: off at once; a reboot brings the host up again a while later.
+    // Simulates a power switch: the host goes off immediately, and a reboot powers it on again after the boot time.
     private void Cut(string by, FenceRequest request)
     {
         var host = _hosts[request.Target];
@@ -24,6 +25,7 @@ public sealed partial class SimulatedCluster
         }
     }
 
+    // The boot count guards against powering on a host that has meanwhile booted and been switched off again.
     private void BootSoon(SimulatedHost host)
     {
         var boots = host.Truth.Boots;
@@ -37,7 +39,7 @@ public sealed partial class SimulatedCluster
         });
     }
 
-    // Hardware: it outlives programs, and a host without power has none.
+    // The watchdog is hardware, so the same instance is reused across daemon restarts.
     private NodeWatchdog WatchdogOf(SimulatedHost host, TimeSpan time)
     {
         var watchdog = host.Watchdog ??= new SimulatedWatchdog(Scheduler, time, () => Restart(host));
@@ -74,7 +76,8 @@ public sealed partial class SimulatedCluster
         }
     }
 
-    // Nobody gets what he does not know, or what nobody is there for.
+    // Checks invariant S29: none of this project's messages may go unhandled or be sent to an actor that does not
+    // exist.
     private void Lost(string name, AllDeadLetters lost)
     {
         if (lost.Message.GetType().Namespace?.StartsWith("Ha.", StringComparison.Ordinal) is true)
@@ -83,7 +86,7 @@ public sealed partial class SimulatedCluster
         }
     }
 
-    // What a replica shall say whose log is another one than that of the others, and they of it.
+    // Matches the errors that replicas are expected to log when one replica's log differs from the others.
     private static bool IsAboutAltered(string text) =>
         text.Contains("differs between this node", StringComparison.Ordinal)
         || text.StartsWith("a majority differs from this node", StringComparison.Ordinal);

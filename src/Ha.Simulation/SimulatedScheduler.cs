@@ -3,8 +3,8 @@ using Ha.Simulation.Programs;
 
 namespace Ha.Simulation;
 
-/// <summary>Virtual time in one thread. Among the turns that are ready the seed chooses, so that a seed is a
-/// run.</summary>
+/// <summary>The single-threaded event loop of the simulation, in virtual time. When several actor turns (runs of a
+/// mailbox) are ready, a seeded generator picks the next one, so a seed fully determines the run.</summary>
 public sealed class SimulatedScheduler
 {
     private readonly Random _random;
@@ -15,19 +15,20 @@ public sealed class SimulatedScheduler
     private volatile string? _stranger;
     private long _order;
 
-    /// <summary>A world at time zero.</summary>
+    /// <summary>Creates a scheduler at virtual time zero.</summary>
     public SimulatedScheduler(int seed) => _random = new Random(seed);
 
-    /// <summary>Time since the world began.</summary>
+    /// <summary>The virtual time since the simulation began.</summary>
     public TimeSpan Now { get; private set; }
 
-    /// <summary>The time of day where nobody touched the clock.</summary>
+    /// <summary>The true time of day, without any host's clock offset.</summary>
     public DateTimeOffset WallClock => _epoch + Now;
 
-    /// <summary>How many turns and timers have run.</summary>
+    /// <summary>The number of actor turns and timers that have run.</summary>
     public long Steps { get; private set; }
 
-    /// <summary>Calls a function after a delay, outside of any program.</summary>
+    /// <summary>Schedules a callback after a virtual delay. The callback belongs to no daemon, so pausing or killing
+    /// one does not affect it.</summary>
     public SimulatedTimer After(TimeSpan delay, Action callback)
     {
         var timer = new SimulatedTimer(callback);
@@ -35,10 +36,10 @@ public sealed class SimulatedScheduler
         return timer;
     }
 
-    /// <summary>A task that ends after a delay of virtual time, for simulated hands.</summary>
+    /// <summary>Returns a task that completes after a virtual delay, for use by simulated agents and disks.</summary>
     public Task Delay(TimeSpan delay, CancellationToken cancel = default)
     {
-        // What waits for it goes on in the same step.
+        // Continuations run synchronously, within the same simulation step.
         var source = new TaskCompletionSource();
         var registration = cancel.CanBeCanceled ? cancel.Register(() => source.TrySetCanceled(cancel)) : default;
         After(delay, () =>
@@ -49,7 +50,7 @@ public sealed class SimulatedScheduler
         return source.Task;
     }
 
-    /// <summary>Lets time pass.</summary>
+    /// <summary>Runs the simulation for the given virtual time.</summary>
     public void RunFor(TimeSpan length)
     {
         var until = Now + length;
@@ -57,7 +58,8 @@ public sealed class SimulatedScheduler
         Now = until;
     }
 
-    /// <summary>Goes on until <paramref name="condition"/> is true; false when that did not come in time.</summary>
+    /// <summary>Runs the simulation until <paramref name="condition"/> is true. Returns false if the time limit passes
+    /// first.</summary>
     public bool RunUntil(Func<bool> condition, TimeSpan limit)
     {
         var until = Now + limit;
@@ -72,15 +74,16 @@ public sealed class SimulatedScheduler
         return condition();
     }
 
-    /// <summary>Goes on until nothing is ready; time stands still.</summary>
+    /// <summary>Runs everything that is ready, without advancing time.</summary>
     public void RunUntilIdle() => Run(() => Step(Now));
 
-    /// <summary>A program wants a turn.</summary>
+    /// <summary>Queues an actor turn of a daemon.</summary>
     internal void Post(SimulatedProgram program, IRunnable turn)
     {
         if (_thread is { } thread && thread != Thread.CurrentThread)
         {
-            // An Ask or a Task.Run, most likely: the same seed would not be the same run.
+            // A call from another thread, most likely caused by Ask or Task.Run, would make the run nondeterministic.
+            // Save the stack trace so that the event loop can throw.
             _stranger = Environment.StackTrace;
             return;
         }
@@ -88,8 +91,7 @@ public sealed class SimulatedScheduler
         _ready.Add((program, turn));
     }
 
-    /// <summary>Turns that a program has not taken yet, in the order in which it wanted them; they are taken back.
-    /// </summary>
+    /// <summary>Removes a daemon's pending turns from the ready list and returns them.</summary>
     internal List<IRunnable> Withdraw(SimulatedProgram program)
     {
         var turns = _ready.Where(one => one.Program == program).Select(one => one.Turn).ToList();
@@ -97,7 +99,8 @@ public sealed class SimulatedScheduler
         return turns;
     }
 
-    // Tasks that end go on at once and in this thread, but only where no context is current.
+    // Task continuations run inline on this thread only if there is no synchronization context, so clear it while the
+    // loop runs.
     private void Run(Func<bool> step)
     {
         var (before, thread) = (SynchronizationContext.Current, _thread);
@@ -151,13 +154,13 @@ public sealed class SimulatedScheduler
     }
 }
 
-/// <summary>Something that happens later.</summary>
+/// <summary>A callback that is scheduled for a later virtual time.</summary>
 public sealed class SimulatedTimer(Action callback)
 {
     internal Action Callback => callback;
 
     internal bool IsCancelled { get; private set; }
 
-    /// <summary>Calls it off.</summary>
+    /// <summary>Prevents the callback from running.</summary>
     public void Cancel() => IsCancelled = true;
 }

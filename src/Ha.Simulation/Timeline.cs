@@ -3,20 +3,20 @@ using System.Text;
 
 namespace Ha.Simulation;
 
-/// <summary>What happened in a run: one line for each thing, one column for each host.</summary>
+/// <summary>The event log of a run, rendered with one line per event and one column per host.</summary>
 public sealed class Timeline
 {
-    /// <summary>A story of more lines than this is told from its end.</summary>
+    /// <summary>The oldest lines are dropped beyond this limit.</summary>
     private const int MaxLines = 20_000;
     private readonly Queue<(TimeSpan At, string Host, string Text)> _lines = new();
 
-    /// <summary>How many lines there are.</summary>
+    /// <summary>The number of lines kept.</summary>
     public int Count => _lines.Count;
 
     /// <summary>The lines, oldest first.</summary>
     public IEnumerable<(TimeSpan At, string Host, string Text)> Lines => _lines;
 
-    /// <summary>Adds a line.</summary>
+    /// <summary>Appends an event.</summary>
     public void Add(TimeSpan at, string host, string text)
     {
         _lines.Enqueue((at, host, text));
@@ -26,10 +26,10 @@ public sealed class Timeline
         }
     }
 
-    /// <summary>The last lines up to the first violation, with a column for each host.</summary>
-    /// <param name="hosts">The columns.</param>
-    /// <param name="lines">How many lines.</param>
-    /// <param name="width">Characters of a column.</param>
+    /// <summary>Renders the last lines up to the first violation, with one column per host.</summary>
+    /// <param name="hosts">The hosts, in column order.</param>
+    /// <param name="lines">The maximum number of events to show.</param>
+    /// <param name="width">The column width in characters.</param>
     public string Render(IReadOnlyCollection<string> hosts, int lines, int width = 44)
     {
         var told = new List<(TimeSpan At, string Host, string Text)>();

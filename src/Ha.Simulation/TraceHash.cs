@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Ha.Simulation;
 
-/// <summary>A hash over all lines of a story: two runs of a seed have the same one.</summary>
+/// <summary>A running hash of all timeline events, used to check that two runs of a seed are identical.</summary>
 internal sealed class TraceHash
 {
     private const int PieceBytes = 64 * 1024;

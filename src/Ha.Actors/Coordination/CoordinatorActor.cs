@@ -10,35 +10,58 @@ using Ha.Policy;
 
 namespace Ha.Actors.Coordination;
 
-/// <summary>Plans whenever the committed state changes, while this node is the coordinator, and sets going what is
-/// ready.
-/// One batch of changes is under way at a time: the next plan sees what became of it.</summary>
+/// <summary>Runs the scheduler while this node is the coordinator (Pacemaker's DC), and proposes the actions that are
+/// ready. It plans again whenever the committed state changes in a relevant way.</summary>
+/// <remarks>
+/// <para>The coordinator never runs an action itself. It proposes an intent, and the target node acts once the intent
+/// is committed. An isolated coordinator cannot commit, so it cannot start anything.</para>
+/// <para>Only one batch of changes is in flight at a time. Otherwise the next plan would not include the pending
+/// intents, and could start the same resource on a second node.</para>
+/// <para>Progress is recorded in the CIB, not in this actor. After a failover, the new coordinator plans from the CIB
+/// and continues where the old one stopped. Only the tracking of clone notifications is local.</para>
+/// <para>To save a disk write on the failover path, the coordinator may plan for the entry that directly follows the
+/// commit index before it is committed. The resulting changes are restricted to the current epoch, so they follow that
+/// entry in the log or are dropped. Otherwise a start could be committed without the stop that it depends on.</para>
+/// <para>Fencing is never requested from an uncommitted entry; see
+/// <see cref="CoordinatorMachine.MayStandBehind"/>.</para>
+/// <para>A change that fails or has an unknown outcome triggers a new plan, and a timer covers decisions that depend on
+/// time. Otherwise the cluster could stay idle with work left to do.</para>
+/// </remarks>
 public sealed class CoordinatorActor(IActorRef replica, string incarnation) : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan s_changeDeadline = TimeSpan.FromSeconds(10);
 
-    /// <summary>From the end of a plan to the beginning of the next one at least: many results that come together, as
-    /// those of the first looks at all resources do, are read by one plan.</summary>
+    /// <summary>The minimum time between the end of one plan and the start of the next. Results that arrive in a burst,
+    /// such as those of the initial probes, are then handled by a single plan.</summary>
     private static readonly TimeSpan s_rest = TimeSpan.FromMilliseconds(2);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private ReplicaView? _view;
+    /// <summary>True if the state has changed since the last plan in a way that could make an action ready.</summary>
     private bool _isDirty;
+    /// <summary>The number of proposed changes without an answer. Invariant: it is never negative, and a new plan is
+    /// made only while it is zero.</summary>
     private int _underWay;
     private long _requests;
     private long _transition;
     private bool _isSettled;
 
-    // All that is ready was begun: only what comes of it makes more ready, and not that it has begun.
+    // True if the last batch started everything that was ready. Committing those intents then needs no new plan; only
+    // their results do.
     private bool _isWaiting;
+    /// <summary>Tracks clone notifications across plans. It is reset when this node is not the coordinator.</summary>
     private NoticeMemory _notices = NoticeMemory.Empty;
 
-    // The last entry that was planned for before it was committed.
+    // The last entry that was planned for before it was committed. Its commit needs no second plan.
     private (long Epoch, long Index) _foreseen;
+    /// <summary>True while the replica holds back entries until this actor has planned.</summary>
     private bool _isWaitedFor;
+    /// <summary>The cluster time at which the plan may change without any event; null if there is no such
+    /// time.</summary>
     private long? _recheckAt;
     private TimeSpan _restsUntil;
     private bool _isResting;
+    /// <summary>Caches the last plan with its CIB and time.</summary>
     private (Cib Cib, long At, Plan Plan)? _planned;
 
     /// <inheritdoc/>
@@ -67,7 +90,8 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
                 _underWay--;
                 if (answered.Outcome is ChangeOutcome.Fail fail)
                 {
-                    // What was to be told may not have been told.
+                    // The refused change may have contained notifications that are recorded as sent, so reset the
+                    // tracking.
                     _log.Debug($"a change was refused: {fail.Reason}");
                     _notices = NoticeMemory.Empty;
                 }
@@ -91,8 +115,9 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
         Act();
     }
 
-    // What is ready now was so before, and was begun, when all that happened is that it began, or that one of several
-    // looks at a resource found nothing: whatever waits for that waits for the others, too.
+    // Returns true if a change could make another action ready. That excludes the intents that this actor just
+    // proposed, alert progress, and a negative probe while other probes of the resource are pending, because anything
+    // that waits for one probe waits for all.
     private bool IsNews(CibChange change, Cib cib) => change switch
     {
         CibChange.RecordIntent => !_isWaiting,
@@ -104,6 +129,8 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
 
     private long Now => _view?.Seconds(Context.Now, Context.WallClock) ?? Context.WallClock.ToUnixTimeSeconds();
 
+    /// <summary>Plans and proposes the ready actions if the state has changed and no earlier batch is in
+    /// flight.</summary>
     private void Act()
     {
         if (_view is not { IsCoordinator: true })
@@ -133,10 +160,11 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
         CarryOut(view, plan, ChangesOf(view, plan, ref notices), notices, onlyIn: 0);
     }
 
-    // What an operation's end, or a person's wish, makes ready is asked for before the disks have that. It stands
-    // behind it in the log, in the same epoch or not at all: whoever has the one has the other.
+    // Plans for an operation result, fencing result or administrator request before it is committed. The resulting
+    // changes follow it in the log in the same epoch or are dropped, so any log that holds them also holds that entry.
     private void Foresee(ReplicaEvent.Foreseen foreseen)
     {
+        // Plan ahead only if the entry is the sole difference from the state that was last planned.
         if (_isDirty || _underWay > 0 || Context.Now < _restsUntil
             || !CoordinatorMachine.IsPlannedAhead(foreseen.Change)
             || _view is not { IsCoordinator: true, Epoch: EpochState.Active epoch } view
@@ -202,7 +230,8 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
         }
     }
 
-    // Some things change by themselves: at that second, and not before, this node looks again.
+    // Sets a timer for the next time at which the plan can change without an event, such as a failure timeout, date
+    // rule or fencing retry.
     private void TickWhenDue()
     {
         if (_recheckAt is { } at)
@@ -247,7 +276,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
         }
     }
 
-    // One number for everything that is done until the cluster has settled again.
+    // Returns the transition number, which stays the same until the cluster is idle again.
     private long TransitionNumber(ReplicaView view)
     {
         if (_isSettled || _transition == 0)
@@ -258,7 +287,8 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
         return _transition;
     }
 
-    // A request without a living executor (a person's, or one whose node is gone) gets one.
+    // Assigns a new executor to each pending fencing request that has none, such as a manual request, or whose executor
+    // is the target itself or has left the cluster.
     private IEnumerable<CibChange> Reassignments(ReplicaView view) =>
         view.Cib.Status.Fencing
             .Where(record => record.State == FencingState.Pending

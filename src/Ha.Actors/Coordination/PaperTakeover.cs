@@ -6,19 +6,20 @@ using Ha.Policy;
 
 namespace Ha.Actors.Coordination;
 
-/// <summary>The loss of another node, played on paper to its end: a pure function, of which nothing is carried out.
-/// </summary>
+/// <summary>Simulates the failover after the loss of another node, without side effects. The daemon runs it to warm up
+/// the failover code before a real failure.</summary>
 public static class PaperTakeover
 {
-    // Fencing, looks, starts, monitors: what takes more plans than that repeats itself.
+    // The maximum number of plans: enough for fencing, probes, starts and monitors. Further plans would run the same
+    // code again.
     private const int MaxPlans = 5;
 
     private const int NotRunning = 7;
 
-    /// <summary>Plays it from a state.</summary>
-    /// <param name="view">The state; this node takes over.</param>
-    /// <param name="now">Seconds since 1970.</param>
-    /// <returns>How many operations would have run.</returns>
+    /// <summary>Simulates a failover from the given state.</summary>
+    /// <param name="view">The current state. This node acts as the coordinator.</param>
+    /// <param name="now">The cluster time in Unix seconds.</param>
+    /// <returns>The number of operations that would have run.</returns>
     public static int Play(ReplicaView view, long now)
     {
         if (view.Epoch is not EpochState.Active epoch
@@ -52,12 +53,12 @@ public static class PaperTakeover
         return count;
     }
 
-    // As it gets into the log of another node.
+    // Applies a change after encoding and decoding it, as replication would, so that the codec is warmed up too.
     private static Cib Apply(Cib cib, CibChange change) =>
         CibCodec.TryDecode(CibCodec.Encode(change), out CibChange? read, out _)
             ? CibChanges.Apply(cib, read!).Cib : cib;
 
-    // All goes well.
+    // Returns a successful result for each fencing request and operation in the change.
     private static IEnumerable<CibChange> EndsOf(CibChange change, long now) => change switch
     {
         CibChange.RequestFencing { Record: var record } =>
@@ -70,7 +71,7 @@ public static class PaperTakeover
         _ => [],
     };
 
-    // Nothing is found running at a first look.
+    // Probes report "not running", and all other operations succeed.
     private static int AnswerTo(HistoryEntry entry) =>
         entry is { Operation: "monitor", Interval.Ticks: 0 } ? NotRunning : 0;
 }

@@ -3,27 +3,28 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Execution;
 
-/// <summary>A node on its way out: what it was told, what it has asked the cluster, and whether it still begins
-/// anything.</summary>
-/// <param name="order">What it was told.</param>
+/// <summary>Tracks a node's shutdown: the request, the proposal that is in flight, and whether the node may still start
+/// operations.</summary>
+/// <param name="order">The shutdown request.</param>
 internal sealed class Departure(LeaveOrder order)
 {
     private TimeSpan _busyAt = order.At;
     private bool _isAsked;
 
-    /// <summary>Nothing is begun here any more, whatever is committed: the program comes back at once, or has said that
-    /// nothing runs here.</summary>
+    /// <summary>True if the node must not start any operation, even a committed one. Either the daemon is restarting,
+    /// or the node has reported that it runs no resources.</summary>
     public bool IsClosed { get; private set; } = order.KeepsResources;
 
-    /// <summary>The end was told.</summary>
+    /// <summary>True once the shutdown has finished and the daemon may exit.</summary>
     public bool IsOver { get; private set; }
 
-    /// <summary>The next step, or null while an answer is awaited.</summary>
+    /// <summary>Returns the next step, or null if a proposal is in flight or the shutdown has finished.</summary>
     public LeaveStep? Next(LeaveSituation situation)
     {
         if (!IsOver && IsClosed && !order.KeepsResources && !situation.View.IsActive)
         {
-            // Others may have taken its word, and gone on without its vote: this program must form no epoch any more.
+            // The leave may have been committed, and the other nodes may be continuing without this node's vote. Exit,
+            // so that this daemon cannot form another epoch.
             IsOver = true;
             return new LeaveStep.End(IsClean: true, "");
         }
@@ -38,7 +39,8 @@ internal sealed class Departure(LeaveOrder order)
             _busyAt = situation.Now;
         }
 
-        // Once it has said that nothing runs here, it stays with that until it hears that the cluster did not take it.
+        // After reporting that it runs no resources, the node repeats that report until it is committed or definitely
+        // fails.
         var step = IsClosed && !order.KeepsResources
             ? new LeaveStep.SayGone()
             : LeaveMachine.Next(order, situation with { BusyAt = _busyAt });
@@ -48,8 +50,8 @@ internal sealed class Departure(LeaveOrder order)
         return step;
     }
 
-    /// <summary>The cluster has answered.</summary>
-    /// <returns>True when it took the word that nothing runs here: the end.</returns>
+    /// <summary>Records the outcome of a proposal.</summary>
+    /// <returns>True if the node's leave was committed, which finishes the shutdown.</returns>
     public bool Answered(bool wasGone, ChangeOutcome outcome)
     {
         _isAsked = false;
@@ -63,7 +65,8 @@ internal sealed class Departure(LeaveOrder order)
         return IsOver;
     }
 
-    // Whoever else is at work may be what this node waits for.
+    // Returns true if an operation is pending on any live node. The shutdown may depend on it, so that time does not
+    // count toward the timeout.
     private static bool IsSomethingUnderWay(Cib cib) => cib.Status.Nodes.Any(state =>
         state.IsProcessUp is true && state.History.Any(history => history.Entries.Any(entry =>
             entry is { Status: OperationStatus.Pending, Interval.Ticks: 0 })));

@@ -8,9 +8,26 @@ using Ha.Resources.Agents;
 
 namespace Ha.Actors.Execution;
 
-/// <summary>Carries out what the log intends for this node, one operation per resource at a time, and puts the results
-/// into the log. An operation begins only when its intent was committed in the epoch that is active here; without an
-/// epoch this node only stops.</summary>
+/// <summary>Runs the operations that committed intents assign to this node, and proposes their results for the log. It
+/// corresponds to Pacemaker's executor (pacemaker-execd).</summary>
+/// <remarks>
+/// <para>An operation is accepted only if its intent was committed in the epoch that is active on this node. An intent
+/// of an older epoch may have been superseded by a start on another node.</para>
+/// <para>Outside an active epoch, only stop, demote and monitor operations may begin. Any other queued operation is
+/// dropped when a new epoch starts, because it would otherwise run on an outdated intent.</para>
+/// <para>Only one operation runs per resource at a time. Agents are not written to handle a monitor that overlaps a
+/// start or stop.</para>
+/// <para>A result is kept and proposed again until it is committed or rejected. Otherwise a lost message would leave
+/// the operation pending forever and block everything that depends on it.</para>
+/// <para>In each epoch, the node reports the operations that it is running or holding. The CIB drops all other pending
+/// entries of this node, and the scheduler plans them again.</para>
+/// <para>After stopping resources on its own, the node reports a new incarnation, which discards its history and causes
+/// new probes. Otherwise the CIB would show stopped resources as running.</para>
+/// <para>Queued operations other than monitors are dropped when their resource enters maintenance mode. Otherwise a
+/// stop could begin after the administrator has taken over.</para>
+/// <para>A recurring monitor's result is recorded only when it changes, so a healthy cluster writes nothing to the
+/// log.</para>
+/// </remarks>
 public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan s_changeDeadline = TimeSpan.FromSeconds(30);
@@ -19,18 +36,24 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 
     private const string LeavingReason = "the node is stopping";
 
-    /// <summary>How long this node may be without an epoch, though the engine says that it is in the majority or is
-    /// gone itself, before it stops what it runs. Others start nothing of it before they have fenced it.</summary>
+    /// <summary>How long this node keeps its resources running without an epoch while the engine reports quorum or is
+    /// disconnected. Waiting is safe, because other nodes fence this one before they start its resources.</summary>
     private static readonly TimeSpan s_formationLimit = TimeSpan.FromSeconds(15);
 
-    /// <summary>The same in a cluster without fencing, where others do not wait.</summary>
+    /// <summary>The limit that replaces <see cref="s_formationLimit"/> if fencing is disabled, because other nodes then
+    /// start the resources without waiting.</summary>
     private static readonly TimeSpan s_unsafeFormationLimit = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long after its start the program leaves alone what runs: corosync may be starting, too.</summary>
+    /// <summary>How long a newly started daemon leaves running resources alone without quorum, because corosync may
+    /// still be starting too.</summary>
     private static readonly TimeSpan s_startGrace = TimeSpan.FromSeconds(20);
 
+    /// <summary>The running operations, by operation ID. Invariant: there is at most one per resource.</summary>
     private readonly Dictionary<string, OperationIntent> _running = new(StringComparer.Ordinal);
+    /// <summary>The operations that wait for their resource to become free, by resource ID, in order.</summary>
     private readonly Dictionary<string, Queue<QueuedOperation>> _queued = new(StringComparer.Ordinal);
+    /// <summary>The results that are not committed yet, by operation ID. They are proposed again in each new
+    /// epoch.</summary>
     private readonly Dictionary<string, PendingResult> _results = new(StringComparer.Ordinal);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _replica;
@@ -38,11 +61,17 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private readonly string _self;
     private readonly RecurringOperations _recurring;
     private ReplicaView? _view;
+    /// <summary>The private CIB that this node plans from while it stops resources on its own; otherwise null.
+    /// Invariant: it is never replicated, and discarding it increments <see cref="_generation"/>.</summary>
     private Cib? _alone;
+    /// <summary>The local CIB for which this node has already reported that it runs no resources.</summary>
     private Cib? _vouchedFor;
     private (Cib? Alone, long At, bool WasBusy) _stoppedOf;
+    /// <summary>The reason why this node must stop all resources; empty normally. Invariant: no intent is accepted
+    /// while it is set.</summary>
     private string _stopReason = "";
     private Departure? _departure;
+    /// <summary>The epoch for which this node has proposed its report; 0 forces a new report.</summary>
     private long _reportedEpoch;
     private string _reportId = "";
     private int _generation;
@@ -51,7 +80,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private bool _isTicking;
     private bool _saidStopped;
 
-    /// <summary>An executor that runs nothing yet.</summary>
+    /// <summary>Creates an idle executor.</summary>
     public ExecutorActor(IActorRef replica, NodeHands hands)
     {
         _replica = replica;
@@ -63,8 +92,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>Incarnation as it is reported: counts up whenever this node did something that the log does not know.
-    /// </summary>
+    /// <summary>The incarnation that this node reports: the daemon's ID and a counter that increases whenever the node
+    /// has acted without recording it in the log.</summary>
     private string Incarnation => $"{_hands.Config.Incarnation}.{_generation}";
 
     private long Now => _view?.Seconds(Context.Now, Context.WallClock) ?? Context.WallClock.ToUnixTimeSeconds();
@@ -134,13 +163,14 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 Context.System.EventStream.Publish(new NodeEnding(IsClean: true, ""));
                 break;
             case var _ when answer.Outcome is ChangeOutcome.Fail:
-                // What was intended meanwhile was not begun: the next report says so.
+                // The leave failed, and intents committed meanwhile were ignored. Send a new report, which removes them
+                // from the CIB.
                 _reportedEpoch = 0;
                 break;
         }
     }
 
-    // Nobody has to look again while this node is in an epoch that has its report.
+    // Schedules a tick unless the node is in an active epoch, has reported, and is not stopping.
     private void TickSoon()
     {
         var isQuiet = _view is { Epoch: EpochState.Active active } && _reportedEpoch == active.Number
@@ -164,13 +194,15 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         _wasActive = true;
         if (_stopReason == LeavingReason)
         {
-            // The cluster is there again: it moves what is left, and hears of the end.
+            // An epoch is active again, so resume the normal shutdown: the coordinator moves the remaining resources,
+            // and the leave is logged.
             _stopReason = "";
         }
 
         if (_alone is not null)
         {
-            // What was stopped here on our own is not in the log: everything is looked at again.
+            // The stops that this node ran on its own are not in the log. Report a new incarnation, so that all
+            // resources are probed again.
             _alone = null;
             _generation++;
             _results.Clear();
@@ -191,6 +223,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     {
         switch (committed.Change)
         {
+            // The epoch check matters: entries of earlier epochs are also committed when this epoch starts, and their
+            // intents are out of date.
             case CibChange.RecordIntent intent when committed.Epoch == epoch && _stopReason.Length == 0
                 && _departure is not { IsClosed: true }:
                 var own = intent.Operations.Where(operation => operation.Node == _self).ToList();
@@ -202,7 +236,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                     && (forget.OperationKey is null || recurring.Intent.Entry.OperationKey == forget.OperationKey));
                 break;
             case CibChange.TakeRole take when CibChanges.Concerns(_view!.Cib, _self, take):
-                // Other monitors watch another role.
+                // The role has changed, so cancel the monitors that expect the old role.
                 _recurring.Cancel(recurring => recurring.Intent.ResourceId == take.ResourceId);
                 break;
             case CibChange.ForgetFailures forget when forget.Node == _self:
@@ -212,7 +246,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         }
     }
 
-    // What waited for its turn when its epoch ended is void, unless it does no harm: nobody counts on it any more.
+    // Drops queued operations of earlier epochs, except stop, demote and monitor. The coordinator no longer expects
+    // them to run.
     private void DropOld(long epoch)
     {
         foreach (var (resource, queue) in _queued
@@ -223,7 +258,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         }
     }
 
-    // What waits for its turn when hands are taken off does not begin any more, and the log hears that it will not.
+    // Drops queued operations, except monitors, whose resource is in maintenance mode. A new report then removes their
+    // pending entries from the CIB.
     private void DropUnmanaged(Cib cib)
     {
         bool IsVoid(QueuedOperation queued) => queued.Epoch > 0
@@ -236,7 +272,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         }
     }
 
-    // Once in each epoch: what this node is doing. What is pending in the log and not in the list is void.
+    // Proposes this node's report, normally once per epoch: the operations that it is running or holding. The CIB drops
+    // pending entries that are not listed.
     private void Report()
     {
         if (_view is not { Epoch: EpochState.Active active } || _reportedEpoch == active.Number
@@ -297,6 +334,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 
     private void RunNext(string resourceId)
     {
+        // One operation per resource at a time. Outside an active epoch, only stop, demote and monitor may begin.
         if (_running.Values.Any(running => running.ResourceId == resourceId)
             || !_queued.TryGetValue(resourceId, out var queue) || !queue.TryPeek(out var next)
             || (!next.IsHarmless && _view is not { IsActive: true }))
@@ -381,6 +419,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         }
     }
 
+    /// <summary>Forgets a result once it is committed or definitely rejected, and otherwise proposes it
+    /// again.</summary>
     private void Settle(string operationId, ChangeOutcome outcome)
     {
         if (outcome is ChangeOutcome.Ok
@@ -408,7 +448,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     {
         foreach (var recurring in _recurring.All.Where(one => one.Intent.ResourceId.Split(':')[0] == resourceId))
         {
-            // One that is at work may have looked before it happened.
+            // A monitor that is already running may have checked before the event, so it runs again when it finishes.
             recurring.IsOutdated = _running.ContainsKey(recurring.Intent.Id);
             if (!recurring.IsOutdated)
             {
@@ -417,12 +457,13 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         }
     }
 
-    // A recurring answer is recorded when it differs from the one before.
+    // Records the result of a recurring monitor if it differs from the previous one, and schedules the next run.
     private void Note(OperationIntent intent, CibChange.RecordResult change)
     {
         if (_recurring.Of(intent) is not { } recurring)
         {
-            // The cluster may have known of the failure before the monitor did, and cancelled it to act on that.
+            // The monitor was canceled while it ran, possibly because the cluster is already recovering from this
+            // failure. Record the failure anyway, so that it is counted.
             if (!_recurring.IsUnheard(intent) && change.Failure is not null && _alone is null
                 && _view is { IsActive: true })
             {

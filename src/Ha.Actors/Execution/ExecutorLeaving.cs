@@ -7,7 +7,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Execution;
 
-/// <summary>How a node ends what runs on it: on its way out, and on its own when no epoch is there.</summary>
+/// <summary>The part of the executor that stops this node's resources: during a shutdown, or on its own when there is
+/// no active epoch.</summary>
 public sealed partial class ExecutorActor
 {
     private void GoOnLeaving()
@@ -44,6 +45,8 @@ public sealed partial class ExecutorActor
             $"{Incarnation}-leave-{++_serial}", _self, change, s_leaveDeadline));
     }
 
+    /// <summary>Stops resources without the cluster if quorum loss or a stop request requires it. The stops are planned
+    /// from a private copy of the CIB.</summary>
     private void StopAlone()
     {
         if (_view is null || !MustStopAlone(_view))
@@ -62,7 +65,8 @@ public sealed partial class ExecutorActor
             _recurring.Cancel(_ => true);
         }
 
-        // The same state in the same second has the same stops, and they are on their way.
+        // Skip planning if the state and the time are unchanged: the plan would contain the same stops, which are
+        // already running.
         if (ReferenceEquals(_alone, _stoppedOf.Alone) && _stoppedOf.At == Now && !_stoppedOf.WasBusy)
         {
             return;
@@ -77,6 +81,8 @@ public sealed partial class ExecutorActor
                 new EverythingStopped(_stopReason, LeaveMachine.Remaining(_alone, _self).ToValueList()));
         }
 
+        // Once nothing runs here, report that to the replica. If the log cannot be written, the peers can then continue
+        // without fencing this node.
         if (stops.IsEmpty && _running.Count == 0 && _wasActive && !ReferenceEquals(_vouchedFor, _alone)
             && LeaveMachine.IsSurelyEmpty(_alone, _self, Now))
         {

@@ -4,22 +4,24 @@ using Ha.Resources.Agents;
 
 namespace Ha.Actors.Execution;
 
-/// <summary>What an executor is told.</summary>
+/// <summary>A message to <see cref="ExecutorActor"/>.</summary>
 public abstract record ExecutorMessage
 {
     private ExecutorMessage()
     {
     }
 
-    /// <summary>This node is to stop everything that it runs, whatever others say: it leaves, or was fenced.</summary>
+    /// <summary>Stops all resources on this node regardless of the cluster's plan, because the node is shutting down or
+    /// being fenced.</summary>
     public sealed record StopEverything(string Reason) : ExecutorMessage, IUrgent;
 
-    /// <summary>The program is to end: <see cref="NodeEnding"/> says when it may.</summary>
-    /// <param name="KeepsResources">It comes back at once, and what runs here goes on.</param>
-    /// <param name="Timeout">How long it may wait for others while nothing is under way.</param>
+    /// <summary>Starts the daemon's shutdown. <see cref="NodeEnding"/> is published when the daemon may exit.</summary>
+    /// <param name="KeepsResources">True for a daemon restart, which leaves the resources running.</param>
+    /// <param name="Timeout">How long to wait for the cluster while no operation is in progress.</param>
     public sealed record Leave(bool KeepsResources, TimeSpan Timeout) : ExecutorMessage;
 
-    /// <summary>Something happened to a resource: its monitors are due now.</summary>
+    /// <summary>Runs a resource's recurring monitors immediately, after an event such as the exit of its
+    /// process.</summary>
     public sealed record LookAgain(string ResourceId) : ExecutorMessage;
 
     internal sealed record Ended(string OperationId, AgentResult Result) : ExecutorMessage;
@@ -29,15 +31,15 @@ public abstract record ExecutorMessage
     internal sealed record Tick : ExecutorMessage;
 }
 
-/// <summary>This node has stopped what it was told to stop, as far as it can be stopped.</summary>
-/// <param name="Reason">Why it was to stop.</param>
-/// <param name="Remaining">What may run all the same.</param>
+/// <summary>Published when the node has stopped all resources that it can stop after a stop request.</summary>
+/// <param name="Reason">The reason for the request.</param>
+/// <param name="Remaining">The resources that may still be running.</param>
 public sealed record EverythingStopped(string Reason, ValueList<string> Remaining);
 
-/// <summary>The program that was told to leave may end now.</summary>
-/// <param name="IsClean">As it was wanted.</param>
-/// <param name="Text">What stays behind, as a sentence; empty for nothing.</param>
+/// <summary>Published when the shutdown has finished and the daemon may exit.</summary>
+/// <param name="IsClean">True if the shutdown completed as requested.</param>
+/// <param name="Text">A message about resources that are left running; empty if there are none.</param>
 public sealed record NodeEnding(bool IsClean, string Text);
 
-/// <summary>A result that is not committed yet.</summary>
+/// <summary>An operation result that is not committed yet.</summary>
 internal sealed record PendingResult(OperationIntent Intent, CibChange.RecordResult Change);

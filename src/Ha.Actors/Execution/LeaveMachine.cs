@@ -4,63 +4,77 @@ using Ha.Policy;
 
 namespace Ha.Actors.Execution;
 
-/// <summary>What a node was told when it was told to end its program.</summary>
-/// <param name="KeepsResources">The program comes back at once: what runs here goes on. Otherwise it goes elsewhere
-/// first.</param>
-/// <param name="Timeout">How long it may be idle while it waits to leave.</param>
-/// <param name="At">When it was told, on the actor's clock.</param>
+/// <summary>A request to shut down the daemon.</summary>
+/// <param name="KeepsResources">True for a daemon restart, which leaves the resources running. Otherwise they are moved
+/// away first.</param>
+/// <param name="Timeout">How long the shutdown may wait while no operation is in progress.</param>
+/// <param name="At">The time of the request, on the actors' monotonic clock.</param>
 public sealed record LeaveOrder(bool KeepsResources, TimeSpan Timeout, TimeSpan At);
 
-/// <summary>Where the node stands on its way out.</summary>
-/// <param name="View">The committed state as it is here.</param>
-/// <param name="Alone">The state as this node has it since it stops on its own; null while it does not.</param>
-/// <param name="IsBusy">An operation is under way that is more than a look, or its result is not committed.</param>
-/// <param name="BusyAt">When something was last under way, on the actor's clock.</param>
-/// <param name="Now">The actor's clock.</param>
-/// <param name="Seconds">The cluster's clock.</param>
+/// <summary>The inputs from which the next shutdown step is chosen.</summary>
+/// <param name="View">The committed state on this node.</param>
+/// <param name="Alone">The private CIB of a node that is stopping resources on its own; otherwise null.</param>
+/// <param name="IsBusy">True if an operation other than a monitor is running, a result is not committed yet, or alerts
+/// are being sent.</param>
+/// <param name="BusyAt">The last time at which any operation was in progress, on the monotonic clock.</param>
+/// <param name="Now">The current time on the monotonic clock.</param>
+/// <param name="Seconds">The cluster time in Unix seconds.</param>
 public sealed record LeaveSituation(
     ReplicaView View, Cib? Alone, bool IsBusy, TimeSpan BusyAt, TimeSpan Now, long Seconds);
 
-/// <summary>The next step on the way out.</summary>
+/// <summary>The next step of a shutdown.</summary>
 public abstract record LeaveStep
 {
     private LeaveStep()
     {
     }
 
-    /// <summary>Something is on its way.</summary>
+    /// <summary>Wait for an operation, a commit or an epoch.</summary>
     public sealed record Wait : LeaveStep;
 
-    /// <summary>Tell the cluster that this node is stopping: it moves away what runs here.</summary>
+    /// <summary>Set the shutdown attribute, so that the coordinator moves this node's resources away.</summary>
     public sealed record SayStopping : LeaveStep;
 
-    /// <summary>No epoch is there to move anything: stop it here.</summary>
+    /// <summary>Stop the resources locally, because there is no epoch in which they could be moved.</summary>
     public sealed record StopAlone : LeaveStep;
 
-    /// <summary>Begin nothing any more, and tell the cluster that nothing runs here.</summary>
+    /// <summary>Stop accepting operations, and propose the leave, which records that this node runs no
+    /// resources.</summary>
     public sealed record SayGone : LeaveStep;
 
-    /// <summary>End the program.</summary>
-    /// <param name="IsClean">As it was wanted.</param>
-    /// <param name="Text">What stays behind, as a sentence; empty for nothing.</param>
+    /// <summary>Exit the daemon.</summary>
+    /// <param name="IsClean">True if the shutdown completed as requested.</param>
+    /// <param name="Text">A message about resources that are left running; empty if there are none.</param>
     public sealed record End(bool IsClean, string Text) : LeaveStep;
 }
 
-/// <summary>How a node leaves. It says that nothing runs here only when that is sure: what others start rests on it.
-/// Pure.</summary>
+/// <summary>Chooses the steps of a clean shutdown. Pure functions.</summary>
+/// <remarks>
+/// <para>A node proposes its leave only when all its resources are known to be stopped. Other nodes start those
+/// resources without fencing it, so a wrong leave would run a resource twice.</para>
+/// <para>A resource whose stop failed, or that has not been probed yet, counts as running.</para>
+/// <para>If the timeout expires, the daemon exits without a leave. The node is then unclean, and its resources start
+/// elsewhere only after it is fenced or the daemon has returned. The timeout counts only idle time, so a slow stop does
+/// not cause fencing.</para>
+/// <para>A daemon restart, or a shutdown with only unmanaged resources left, also exits without a leave, because the
+/// resources keep running.</para>
+/// <para>Without an epoch, the node waits briefly and then stops its resources on its own. Otherwise the last nodes of
+/// a cluster could not shut down after losing quorum.</para>
+/// </remarks>
 public static class LeaveMachine
 {
-    /// <summary>The attribute by which a node says that it is stopping.</summary>
+    /// <summary>The transient node attribute that requests a shutdown.</summary>
     public const string Attribute = "shutdown";
 
-    /// <summary>A program that comes back at once lets what is under way end for so long; longer operations go on
-    /// without it, and the next program hears how they ended.</summary>
+    /// <summary>How long a restarting daemon waits for running operations. Longer operations continue without it, and
+    /// the next incarnation collects their results.</summary>
     private static readonly TimeSpan s_restartGrace = TimeSpan.FromSeconds(3);
 
-    /// <summary>Epochs change: for so long it waits for the next one before it stops everything on its own.</summary>
+    /// <summary>How long a shutdown waits for a new epoch before it stops the resources locally. Short gaps between
+    /// epochs are normal.</summary>
     private static readonly TimeSpan s_epochGrace = TimeSpan.FromSeconds(5);
 
-    /// <summary>The next step.</summary>
+    /// <summary>Returns the next step of the shutdown.</summary>
     public static LeaveStep Next(LeaveOrder order, LeaveSituation situation)
     {
         var view = situation.View;
@@ -79,7 +93,7 @@ public static class LeaveMachine
             return new LeaveStep.Wait();
         }
 
-        // Hands are off: what runs here was to be left alone, and the next program takes it back.
+        // Only unmanaged resources are left. They keep running, and the next incarnation of the daemon takes them over.
         if (managed.Count == 0 && remaining.Count > 0)
         {
             return new LeaveStep.End(IsClean: true, $"hands are off {Names(remaining)}: it goes on here");
@@ -110,19 +124,22 @@ public static class LeaveMachine
         };
     }
 
-    /// <summary>Resources that may run on a node that speaks for itself.</summary>
+    /// <summary>Returns the resources that may be running on a node, according to its own history.</summary>
     public static IReadOnlyList<string> Remaining(Cib cib, string node) =>
         cib.Status.Find(node) is { } state ? [.. ActivityChecks.MayRun(state)] : [];
 
-    /// <summary>Nothing runs on a node that stands alone: all was looked at, and all was stopped.</summary>
+    /// <summary>Returns true if a node that is stopping on its own is certain to run nothing: every resource has been
+    /// probed and is stopped.</summary>
     public static bool IsSurelyEmpty(Cib alone, string node, long seconds) =>
         Remaining(alone, node).Count == 0 && !HasMoreToDo(alone, node, seconds);
 
-    // Its program must have joined for its word to count.
+    // Returns true if this node's shutdown attribute is set in the committed CIB. A new incarnation's report clears the
+    // attribute, so it must be set after the daemon has joined.
     private static bool IsSaid(ReplicaView view) => view.Cib.Status.Find(view.Self) is { } state
         && state.Attributes.SelectMany(set => set.Values).Any(pair => pair.Name == Attribute && pair.Value is not (null or "0"));
 
-    // What was never looked at may run: the cluster still has to look, or to stop what it found.
+    // Returns true if the node has not joined or still has operations planned. A resource that has not been probed may
+    // be running, and must be probed and stopped first.
     private static bool HasMoreToDo(Cib cib, string node, long seconds) =>
         cib.Status.Find(node) is not { Join: "member" }
         || PolicyEngine.Plan(cib, seconds, withReasons: false).Graph.Actions.Any(action =>

@@ -4,15 +4,29 @@ using Ha.Policy;
 
 namespace Ha.Actors.Execution;
 
-/// <summary>What a node does on its own, without an epoch: only stop. Pure.</summary>
+/// <summary>Decides what a node does on its own when it has no active epoch or must stop everything. Pure
+/// functions.</summary>
+/// <remarks>
+/// <para>The node only stops and demotes. It has no committed intent, and the other partition may be starting the same
+/// resources.</para>
+/// <para>The stops come from the normal scheduler, run on a private CIB without quorum. Ordering constraints and
+/// no-quorum-policy therefore apply, and a file system is not unmounted before the database that uses it has
+/// stopped.</para>
+/// <para>The private CIB includes results that are not committed yet. Otherwise a resource that has just started would
+/// keep running while the node reported itself as empty.</para>
+/// <para>Pending entries and clone notifications are removed, and a no-quorum-policy that fences the node is treated as
+/// stop. Each of them would wait for a cluster that cannot be reached.</para>
+/// <para>If fencing is disabled and a host is unreachable, the node stops much sooner, because the other side starts
+/// the resources without waiting.</para>
+/// </remarks>
 public static class LocalStopMachine
 {
-    /// <summary>The committed state as this node alone sees it: no quorum, and nobody else there.</summary>
+    /// <summary>Returns a private CIB in which this node has no quorum and all other nodes are cleanly down.</summary>
     /// <param name="cib">The committed state.</param>
-    /// <param name="self">This node.</param>
-    /// <param name="stopAll">It is to stop everything, whatever the policy says.</param>
-    /// <param name="results">What was done here and is not committed yet, in any order: it is true all the same, a start
-    /// above all.</param>
+    /// <param name="self">The name of this node.</param>
+    /// <param name="stopAll">True to stop all resources regardless of no-quorum-policy.</param>
+    /// <param name="results">The local results that are not committed yet, in any order. They are applied too, so that
+    /// a recent start is not missed.</param>
     public static Cib AloneWithoutQuorum(
         Cib cib, string self, bool stopAll, IEnumerable<CibChange.RecordResult> results) => results
             .OrderBy(result => result.Entry.LastRun)
@@ -31,11 +45,11 @@ public static class LocalStopMachine
         if (alone.Configuration.Property("no-quorum-policy") is { } policy
             && policy is not ("stop" or "freeze" or "ignore" or "demote"))
         {
-            // To fence itself it would have to ask others, and wait; to stop it need not.
+            // Fencing would need a request to other nodes, which are unreachable. Stopping needs no other node.
             alone = CibChanges.Apply(alone, new CibChange.SetProperty("no-quorum-policy", "stop", "")).Cib;
         }
 
-        // Nobody hears notices now, and a stop must not wait for them.
+        // Disable clone notifications: other instances cannot receive them, and a stop must not wait for them.
         foreach (var clone in alone.Configuration.Resources.OfType<Clone>())
         {
             alone = CibChanges.Apply(alone, new CibChange.SetMeta(clone.Id, "notify", "false", "")).Cib;
@@ -46,7 +60,8 @@ public static class LocalStopMachine
             : alone;
     }
 
-    /// <summary>The stops that are ready, as intents; never anything else.</summary>
+    /// <summary>Returns intents for the stop and demote operations that are ready on this node, and never for any other
+    /// operation.</summary>
     public static ValueList<OperationIntent> Stops(Cib alone, string self, long serial, long now) =>
         PolicyEngine.Plan(alone, now, withReasons: false).Graph.Ready()
             .Where(action => action is { Kind: ActionKind.Operation, Task: "stop" or "demote" }
@@ -70,23 +85,24 @@ public static class LocalStopMachine
             })
             .ToValueList();
 
-    /// <summary>True for what goes on without quorum, since nothing is lost where it runs twice: a free virtual router
-    /// that was not told otherwise. When the node itself is stopping, it stops, too.</summary>
+    /// <summary>Returns true for a resource that keeps running without quorum because running it twice loses no data: a
+    /// virtual router of class free, unless it is configured otherwise. It is still stopped when all resources must
+    /// stop.</summary>
     private static bool GoesOn(Cib alone, AgentName? agent, ValueMap<string> parameters) =>
         agent is { Class: "ha", Type: "virtual-router" }
         && (parameters.GetValueOrDefault("class") ?? "free") is "free" or ""
         && (parameters.GetValueOrDefault("without_quorum") ?? "keep") is "keep" or ""
         && alone.Configuration.Property("stop-all-resources") is not "true";
 
-    /// <summary>Without fencing both sides of a split may believe that they go on: then this one ends soon. Where the
-    /// engine sees every host, it is a program that is away, as while it is upgraded, and there is no other side.
-    /// </summary>
+    /// <summary>Returns true if other nodes may start this node's resources without fencing it: fencing is disabled and
+    /// a host is unreachable. If all hosts are reachable, only a daemon is missing, as during an upgrade, and there is
+    /// no second partition.</summary>
     /// <param name="cib">The committed state.</param>
-    /// <param name="seen">Names of the hosts that the engine sees.</param>
+    /// <param name="seen">The names of the hosts that the engine can reach.</param>
     public static bool MayOthersGoOn(Cib cib, ValueList<string> seen) =>
         !cib.Configuration.IsFencingEnabled && cib.Configuration.Nodes.Any(node => !seen.Contains(node.Name));
 
-    /// <summary>True when the policy for a lost quorum is to stop what runs.</summary>
+    /// <summary>Returns true unless no-quorum-policy is ignore or freeze.</summary>
     public static bool MustStop(Cib cib) =>
         cib.Configuration.Property("no-quorum-policy") is not ("ignore" or "freeze");
 

@@ -2,14 +2,15 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Execution;
 
-/// <summary>An operation that waits for the one before it.</summary>
-/// <param name="Intent">What is to be done.</param>
-/// <param name="Epoch">Epoch in which it was committed; 0 for what this node does on its own.</param>
+/// <summary>An operation that waits for the previous operation on its resource.</summary>
+/// <param name="Intent">The operation to run.</param>
+/// <param name="Epoch">The epoch that was active when it was queued; 0 if there was none.</param>
 internal sealed record QueuedOperation(OperationIntent Intent, long Epoch)
 {
-    /// <summary>It makes nothing run that does not run.</summary>
+    /// <summary>True if the operation cannot start or promote anything, so it is safe without an active
+    /// epoch.</summary>
     public bool IsHarmless => Intent.Entry.Operation is "stop" or "demote" or "monitor";
 
-    /// <summary>It may still begin in this epoch.</summary>
+    /// <summary>Returns true if the operation may still begin in the given epoch.</summary>
     public bool MayRunIn(long epoch) => IsHarmless || Epoch == epoch;
 }

@@ -4,37 +4,39 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Execution;
 
-/// <summary>The monitors that a node repeats, one for each key.</summary>
-/// <param name="timers">The executor's: each key has one timer, which tells it <see cref="ExecutorMessage.Due"/>.</param>
+/// <summary>The recurring monitors of a node, one per operation key.</summary>
+/// <param name="timers">The executor's timers. Each key has one timer, which sends
+/// <see cref="ExecutorMessage.Due"/>.</param>
 internal sealed class RecurringOperations(ITimerScheduler timers)
 {
-    // An agent has its process and its control group by then.
+    // How long a new monitor yields to another operation. By then, that operation's agent has its process and cgroup.
     private static readonly TimeSpan s_headStart = TimeSpan.FromMilliseconds(10);
 
     private readonly Dictionary<string, Recurring> _byKey = new(StringComparer.Ordinal);
 
-    // Those that were at work when a person cleaned their resource up: what they find is forgotten, too.
+    // The IDs of monitors that were running when their resource was cleaned up. Their results are discarded.
     private readonly HashSet<string> _unheard = new(StringComparer.Ordinal);
 
     public IReadOnlyCollection<Recurring> All => _byKey.Values;
 
-    /// <summary>The one of a key; null for none.</summary>
+    /// <summary>Returns the monitor with the given operation key, or null.</summary>
     public Recurring? Find(string key) => _byKey.GetValueOrDefault(key);
 
-    /// <summary>The one that an intent asked for; null where it was cancelled, or replaced.</summary>
+    /// <summary>Returns the monitor that the intent created, or null if it has been canceled or replaced.</summary>
     public Recurring? Of(OperationIntent intent) =>
         Find(intent.Entry.OperationKey) is { } known && known.Intent.Id == intent.Id ? known : null;
 
-    /// <summary>Takes the place of one with the same key.</summary>
-    /// <param name="intent">What asks for it.</param>
-    /// <param name="givesWay">Something that clients wait for begins here at the same time, and goes first.</param>
+    /// <summary>Adds a monitor, replacing any with the same key, and schedules its first run.</summary>
+    /// <param name="intent">The intent that requests the monitor.</param>
+    /// <param name="givesWay">True if a more urgent operation, such as a start, begins on this node at the same time
+    /// and should go first.</param>
     public void Replace(OperationIntent intent, bool givesWay)
     {
         _byKey[intent.Entry.OperationKey] = new Recurring(intent);
         RunAfter(intent, givesWay && intent.StartDelay < s_headStart ? s_headStart : intent.StartDelay);
     }
 
-    /// <summary>It is due after this time, and not before.</summary>
+    /// <summary>Schedules the monitor's next run, replacing any earlier schedule.</summary>
     public void RunAfter(OperationIntent intent, TimeSpan delay)
     {
         var due = new ExecutorMessage.Due(intent.Entry.OperationKey);
@@ -50,9 +52,10 @@ internal sealed class RecurringOperations(ITimerScheduler timers)
         }
     }
 
-    /// <summary>Cancels those whose entry is no longer in the log: they will be asked for anew.</summary>
-    /// <param name="known">This node's history.</param>
-    /// <param name="isRunning">An operation is at work.</param>
+    /// <summary>Cancels the monitors that have no entry in the node's history any more. The scheduler will request them
+    /// again.</summary>
+    /// <param name="known">This node's operation history.</param>
+    /// <param name="isRunning">Returns true if the operation with the given ID is running.</param>
     public void CancelForgotten(ValueList<ResourceHistory> known, Func<string, bool> isRunning)
     {
         bool IsForgotten(Recurring recurring) => !known.Any(history =>
@@ -64,18 +67,18 @@ internal sealed class RecurringOperations(ITimerScheduler timers)
         Cancel(IsForgotten);
     }
 
-    /// <summary>True once for a cancelled one whose answer nobody wants.</summary>
+    /// <summary>Returns true, once, if the result of this canceled monitor must be discarded.</summary>
     public bool IsUnheard(OperationIntent intent) => _unheard.Remove(intent.Id);
 }
 
-/// <summary>One of them.</summary>
-/// <param name="intent">What asked for it.</param>
+/// <summary>The state of one recurring monitor.</summary>
+/// <param name="intent">The intent that requested it.</param>
 internal sealed class Recurring(OperationIntent intent)
 {
     public OperationIntent Intent => intent;
 
     public HistoryEntry? Last { get; set; }
 
-    /// <summary>Something happened while it was at work: it looks once more.</summary>
+    /// <summary>True if an event occurred while the monitor was running, so it must run again immediately.</summary>
     public bool IsOutdated { get; set; }
 }

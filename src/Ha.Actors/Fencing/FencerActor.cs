@@ -10,21 +10,39 @@ using Ha.Resources.Fencing;
 
 namespace Ha.Actors.Fencing;
 
-/// <summary>Carries out committed fencing requests that name this node, one for each target at a time; and before an
-/// epoch
-/// can form, the fencing that it needs.</summary>
+/// <summary>Executes the committed fencing requests that are assigned to this node, and the fencing that is needed
+/// before an epoch can form. It corresponds to Pacemaker's fencer (pacemaker-fenced).</summary>
+/// <remarks>
+/// <para>A request is started only if it is committed and this node is in an active epoch, so a minority partition
+/// cannot fence the majority. The exception is fencing that lets half of the votes form an epoch; it is dropped when an
+/// epoch becomes active or the engine loses quorum.</para>
+/// <para>Only one fence agent runs per target, even if its request was canceled meanwhile. Otherwise the target could
+/// be fenced twice.</para>
+/// <para>A request that is no longer pending or was reassigned ends with all its retries. Otherwise the target could be
+/// fenced after it has rejoined.</para>
+/// <para>If the target has joined since the request was made, the fencer first waits briefly for its report. A new
+/// incarnation cancels the request, so a node that is healthy again is not fenced.</para>
+/// <para>A result is kept and proposed again until it is in the log. Otherwise a lost message would cause a second
+/// fencing.</para>
+/// <para>When two halves try to fence each other, one of them waits. Otherwise both could be powered off in a fence
+/// race.</para>
+/// <para>Watchdog fencing is never used to form an epoch. Each half would assume that the other had reset
+/// itself.</para>
+/// <para>A node that is itself the target of a request stops all its resources. Some fence devices leave the node
+/// running, and a lone node has no peer that could fence it.</para>
+/// </remarks>
 public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands hands) : UntypedActor, IWithTimers
 {
-    /// <summary>Why a node stops everything that is about to be switched off.</summary>
+    /// <summary>The stop reason of a node that is about to be fenced.</summary>
     public const string FencedReason = "this node is being fenced";
 
     private static readonly TimeSpan s_changeDeadline = TimeSpan.FromSeconds(30);
 
-    /// <summary>Of two nodes that cannot see each other, the one with less to lose waits so long before it fences.
-    /// </summary>
+    /// <summary>How long the node with fewer active resources waits in a fence race, so that the other node
+    /// wins.</summary>
     private static readonly TimeSpan s_yieldDelay = TimeSpan.FromSeconds(2);
 
-    /// <summary>With less time left than this no device is asked again.</summary>
+    /// <summary>A device is not retried if less than this remains of its timeout.</summary>
     private static readonly TimeSpan s_shortestTry = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan s_formationRetryInterval = TimeSpan.FromSeconds(5);
@@ -32,18 +50,23 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly string _self = hands.Config.Self;
     private readonly string _incarnation = hands.Config.Incarnation;
+    /// <summary>The fencing in progress, by target. Invariant: there is at most one job per target.</summary>
     private readonly Dictionary<string, Work> _work = new(StringComparer.Ordinal);
 
-    // Targets that an agent is busy with, also for a request that was dropped meanwhile: no second one begins.
+    // The targets for which a fence agent is running, including agents of canceled requests. Invariant: at most one
+    // agent runs per target.
     private readonly HashSet<string> _busy = new(StringComparer.Ordinal);
 
-    // Requests that were dropped while an agent was busy with them: they may come back, and then it counts what it did.
+    // The requests that were canceled or reassigned while their agent was running, by target. If such a request returns
+    // to this node, the agent's success counts.
     private readonly Dictionary<string, Work> _dropped = new(StringComparer.Ordinal);
 
-    // How requests ended, until the log has it.
+    // The results that are not in the log yet, by request ID. Invariant: a request listed here is not executed again.
     private readonly Dictionary<string, CibChange.RecordFencing> _finished = new(StringComparer.Ordinal);
+    /// <summary>The IDs of requests whose result has been proposed and awaits an answer.</summary>
     private readonly HashSet<string> _onItsWay = new(StringComparer.Ordinal);
     private Absences _absences = Absences.None;
+    /// <summary>The nodes that must be fenced before an epoch can form, and whose fencing has not started.</summary>
     private ValueList<string> _needed = [];
     private ReplicaView? _view;
     private bool _isLeftToSelf;
@@ -110,8 +133,8 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
         }
     }
 
-    // What an agent did for a request that was taken away meanwhile is done, should the request return to this node: it
-    // is as old as the request, and a target that had joined since would have ended that.
+    // Keeps the success of a request that was reassigned while its agent ran, in case it returns to this node. The
+    // result is still valid then, because a rejoin of the target would have canceled the request.
     private void Remember(Ended ended)
     {
         if (_dropped.Remove(ended.Target, out var dropped) && dropped.Id == ended.Id && ended.Result.Succeeded
@@ -138,7 +161,8 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
 
         if (moved.View.Epoch is EpochState.Inactive { IsQuorate: false })
         {
-            // A side without quorum has nothing to form: the others may live.
+            // Without quorum, no epoch can form here, and the other nodes may be the working cluster. Do not fence
+            // them.
             _needed = [];
             _work.Where(pair => pair.Value.IsForEpoch).Select(pair => pair.Key).ToList()
                 .ForEach(target => _work.Remove(target));
@@ -155,7 +179,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
         }
     }
 
-    // A request that is no longer pending was called off, or somebody else carried it out.
+    // Drops the jobs whose request is no longer pending or is assigned to another node.
     private void DropCalledOff(Cib cib)
     {
         foreach (var (target, work) in _work.Where(pair => !pair.Value.IsForEpoch).ToList())
@@ -190,6 +214,8 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
             && record.Executor == _self && record.Target != _self && !_work.ContainsKey(record.Target)
             && !_busy.Contains(record.Target)).ToList())
         {
+            // The target has rejoined since the request. Wait for its report, which cancels the request if it comes
+            // from a new incarnation.
             if (FencingFacts.ReportDueIn(view.Cib, record, Now) is { } wait)
             {
                 After(wait, new ReportOver(record.Target));
@@ -209,8 +235,9 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
         }
     }
 
-    // A node that is alone and is to be fenced has nobody else to do it, in whatever epoch that was asked for: once its
-    // program has joined, the request is about that one.
+    // Returns true, once, if a pending request names this node as both target and executor, which happens when no other
+    // node can fence it. The request may be from any epoch: if it is still pending after this incarnation has joined,
+    // it applies to this incarnation.
     private bool IsLeftToSelf(Cib cib)
     {
         var isLeft = !_isLeftToSelf && cib.Status.Find(_self) is { } state
@@ -257,20 +284,22 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
     private FencingProgress Plan(Cib cib, string target, string action) =>
         FencingMachine.Plan(cib.Configuration, target, action, FencingFacts.Forbidden(cib, _self, Now));
 
-    // Each side of a split believes that the other has lost the majority: watchdogs count in an epoch alone.
+    // Plans the fencing that an epoch needs, without watchdog devices. Each side of a partition would assume that the
+    // other had lost quorum and reset itself, so watchdogs count only within an active epoch.
     private FencingProgress PlanForEpoch(Cib cib, string target) => FencingMachine.Plan(
         cib.Configuration, target, "reboot", FencingFacts.Forbidden(cib, _self, Now).AddRange(
             FencingDevices.Attempts(cib.Configuration, target).SelectMany(devices => devices)
                 .Where(FencingDevices.IsWatchdog).Select(device => device.Id)));
 
-    // When both sides want to fence each other, one must be faster: as priority-fencing-delay and the delays of the
-    // devices say, which come on top; where there are none, by what runs.
+    // Returns the delay that decides a fence race. It is priority-fencing-delay if that applies. Otherwise, unless the
+    // devices' own delays already differ, the node with fewer resources waits. Device delays are added later.
     private TimeSpan DelayFor(ReplicaView view, string target) =>
         FencingFacts.PriorityDelay(view.Cib, view.LinkMembers, target, Now)
             ?? (!FencingDevices.AreToldApart(view.Cib.Configuration, _self, target) && Yields(view.Cib, target)
                 ? s_yieldDelay : TimeSpan.Zero);
 
-    // The one that runs more is faster, else the one first by name.
+    // Returns true if this node should lose a fence race: it runs fewer resources than the target, or equally many and
+    // its name sorts later.
     private bool Yields(Cib cib, string target)
     {
         int Active(string node) => cib.Status.Find(node)?.History.Count(history => history.Entries
@@ -398,7 +427,8 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
         }
     }
 
-    // Its own key: what another request for the same target waits for goes on.
+    // Schedules a message with itself as the timer key, so that it does not replace the timer of another request for
+    // the same target.
     private void After(TimeSpan delay, object message) => Timers.After(message, message, delay);
 
     private void Propose(CibChange.RecordFencing change)
@@ -412,7 +442,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
 
     private sealed record Work(string Id, string Target, bool IsForEpoch, FencingProgress Progress)
     {
-        /// <summary>When the present device has had its time.</summary>
+        /// <summary>The deadline for the current device, shared by all its retries.</summary>
         public TimeSpan Until { get; init; }
     }
 

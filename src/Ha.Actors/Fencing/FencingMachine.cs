@@ -3,47 +3,62 @@ using Ha.Resources.Fencing;
 
 namespace Ha.Actors.Fencing;
 
-/// <summary>One step of making a node harmless.</summary>
-/// <param name="Device">The device.</param>
-/// <param name="Action">What it is to do.</param>
-/// <param name="Attempt">Number of the attempt that it belongs to.</param>
-/// <param name="MayFail">Its failure does not make the attempt fail: switching on again after off.</param>
+/// <summary>One call of a fence device.</summary>
+/// <param name="Device">The fence device.</param>
+/// <param name="Action">The action: reboot, off or on.</param>
+/// <param name="Attempt">The index of the fencing level, or of the alternative device, that the step belongs
+/// to.</param>
+/// <param name="MayFail">True if a failure does not fail the level, as when power is restored after a successful
+/// off.</param>
 public sealed record FencingStep(Primitive Device, string Action, int Attempt, bool MayFail);
 
-/// <summary>What has been done for one request, and what comes next: pure.</summary>
-/// <param name="Target">The node.</param>
-/// <param name="Steps">All steps of all attempts.</param>
-/// <param name="At">The next one.</param>
-/// <param name="Tries">How often that one was tried.</param>
-/// <param name="Errors">What went wrong so far.</param>
+/// <summary>The progress of one fencing request.</summary>
+/// <param name="Target">The node to fence.</param>
+/// <param name="Steps">The steps of all levels. Invariant: they are sorted by level.</param>
+/// <param name="At">The index of the current step. Invariant: it never decreases, and it is a valid index unless there
+/// are no steps.</param>
+/// <param name="Tries">The number of times that the current step has failed.</param>
+/// <param name="Errors">The errors so far.</param>
 public sealed record FencingProgress(
     string Target, ValueList<FencingStep> Steps, int At, int Tries, ValueList<string> Errors);
 
-/// <summary>What comes of a step.</summary>
+/// <summary>What the fencer does next.</summary>
 public abstract record FencingNext
 {
     private FencingNext()
     {
     }
 
-    /// <summary>Do this.</summary>
+    /// <summary>Run this step.</summary>
     public sealed record Do(FencingStep Step, FencingProgress Progress) : FencingNext;
 
-    /// <summary>The node is surely harmless.</summary>
+    /// <summary>The target is fenced, by the listed devices.</summary>
     public sealed record Succeeded(string Devices) : FencingNext;
 
-    /// <summary>No attempt is left.</summary>
+    /// <summary>All levels have failed.</summary>
     public sealed record Failed(string Error) : FencingNext;
 }
 
-/// <summary>Levels, devices and retries, as a function.</summary>
+/// <summary>Steps through the fencing topology of a target: levels, devices and retries. Pure functions.</summary>
+/// <remarks>
+/// <para>A level succeeds only if all its devices succeed. A node with redundant power supplies keeps running if only
+/// one is cut, and its resources would then be started twice.</para>
+/// <para>A reboot with several devices first turns all of them off and then all of them on. Rebooting them one after
+/// another would never cut the power completely.</para>
+/// <para>A failure to turn the power back on does not fail the level, because the node is already fenced.</para>
+/// <para>A device is retried until its retries or its timeout are used up, and then the next level is tried, so one
+/// broken device does not block a failover.</para>
+/// <para>If no level succeeds, or no device can reach the target, the request fails. Fencing is never assumed to have
+/// worked.</para>
+/// </remarks>
 public static class FencingMachine
 {
-    /// <summary>The steps for a target. A reboot with several devices of one level is: all off, then all on.</summary>
-    /// <param name="configuration">Devices and levels.</param>
-    /// <param name="target">The node.</param>
-    /// <param name="action">reboot, off or on.</param>
-    /// <param name="forbidden">Devices that this node may not use, and with them their levels.</param>
+    /// <summary>Returns the steps that fence a target. A reboot with several devices in one level becomes all off, then
+    /// all on.</summary>
+    /// <param name="configuration">The configuration with the devices and levels.</param>
+    /// <param name="target">The node to fence.</param>
+    /// <param name="action">The action: reboot, off or on.</param>
+    /// <param name="forbidden">The devices that this node may not use. Levels that contain one are skipped.</param>
     public static FencingProgress Plan(
         Configuration configuration, string target, string action, ValueList<string> forbidden = default)
     {
@@ -69,16 +84,16 @@ public static class FencingMachine
         return new FencingProgress(target, steps.ToValueList(), 0, 0, []);
     }
 
-    /// <summary>The first step.</summary>
+    /// <summary>Returns the first step, or a failure if there are no steps.</summary>
     public static FencingNext Begin(FencingProgress progress) => progress.Steps.IsEmpty
         ? new FencingNext.Failed($"no fencing device can reach {progress.Target}")
         : new FencingNext.Do(progress.Steps[0], progress);
 
-    /// <summary>After a step.</summary>
-    /// <param name="progress">What was done.</param>
-    /// <param name="succeeded">The device says so.</param>
-    /// <param name="text">What it said.</param>
-    /// <param name="isTimeOver">The device has had its time: all its tries share it.</param>
+    /// <summary>Returns what follows the result of the current step.</summary>
+    /// <param name="progress">The progress so far.</param>
+    /// <param name="succeeded">True if the device reported success.</param>
+    /// <param name="text">The device's error message.</param>
+    /// <param name="isTimeOver">True if the device's timeout, which all its retries share, is used up.</param>
     public static FencingNext After(FencingProgress progress, bool succeeded, string text, bool isTimeOver = false)
     {
         var step = progress.Steps[progress.At];

@@ -5,23 +5,24 @@ using Ha.Resources.Fencing;
 
 namespace Ha.Actors.Fencing;
 
-/// <summary>Which node carries out a fencing, and when it is tried again after a failure: pure. Any member may use any
-/// device that no constraint keeps from it, so what one of them cannot reach another one may.</summary>
+/// <summary>Chooses the node that executes a fencing request, and the backoff after failures. Any member may use any
+/// device unless a constraint bans it, so another member may reach a device that one cannot. Pure functions.</summary>
 public static class FencingNodes
 {
-    /// <summary>How long after all have failed it is tried again: doubled each time, up to the greatest.</summary>
+    /// <summary>The backoff after all eligible nodes have failed once. It doubles with each round, up to
+    /// <see cref="GreatestRetry"/>.</summary>
     public static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(2);
 
-    /// <summary>The longest wait between two rounds of tries.</summary>
+    /// <summary>The maximum backoff between two rounds of attempts.</summary>
     public static readonly TimeSpan GreatestRetry = TimeSpan.FromSeconds(60);
 
-    /// <summary>The node that does it: who has failed least since the target was last fenced; of those who watches a
-    /// device for it, who fenced last, the coordinator. A target that is alone gets its own request, which makes it
-    /// stop everything and start afresh.</summary>
+    /// <summary>Returns the node that should fence the target. It prefers the fewest recent failures, then a node that
+    /// monitors a suitable device, then the node that last fenced with such a device, then the coordinator. A target
+    /// with no peers gets its own request, which makes it stop all resources and restart.</summary>
     /// <param name="cib">The committed state.</param>
-    /// <param name="target">Who is to be fenced.</param>
-    /// <param name="self">The coordinator.</param>
-    /// <param name="now">Seconds since 1970.</param>
+    /// <param name="target">The node to fence.</param>
+    /// <param name="self">The name of the coordinator.</param>
+    /// <param name="now">The cluster time in Unix seconds.</param>
     public static string For(Cib cib, string target, string self, long now)
     {
         var devices = DevicesFor(cib, target);
@@ -37,8 +38,8 @@ public static class FencingNodes
             .FirstOrDefault() ?? self;
     }
 
-    /// <summary>When fencing of a node may be tried again; null for at once, as after a failure of one node where
-    /// others have not tried.</summary>
+    /// <summary>Returns the cluster time at which fencing of the target may be retried. Null means immediately: there
+    /// was no failure, or some eligible node has not tried in this round.</summary>
     public static long? RetryAt(Cib cib, string target, long now)
     {
         var failures = Failures(cib, target);
@@ -57,7 +58,8 @@ public static class FencingNodes
 
         if (int.TryParse(cib.Configuration.Property("fencing-max-attempts"), out var most) && most > 0 && rounds >= most)
         {
-            // Somebody wants it so; without the option it is tried every minute.
+            // The configured fencing-max-attempts is reached, so wait for cluster-recheck-interval. Without that
+            // option, fencing is retried every minute.
             return failures[0].CompletedAt + (long)RecheckInterval(cib.Configuration).TotalSeconds;
         }
 
@@ -70,7 +72,7 @@ public static class FencingNodes
         HoconUnits.TryDuration(configuration.Property("cluster-recheck-interval") ?? "", "s", out var interval).Length == 0
             && interval > TimeSpan.Zero ? interval : TimeSpan.FromMinutes(15);
 
-    // Failures in a row, the youngest first.
+    // Returns the target's latest consecutive fencing failures, newest first.
     private static List<FencingRecord> Failures(Cib cib, string target) =>
     [
         .. cib.Status.Fencing
@@ -79,7 +81,8 @@ public static class FencingNodes
             .TakeWhile(record => record.State == FencingState.Failed),
     ];
 
-    // Members other than the target; of them those that may use all devices of some attempt, where there are such.
+    // Returns the members, other than the target, that may use all devices of some level. If there are none, returns
+    // all members other than the target.
     private static List<string> Able(Cib cib, string target, long now)
     {
         var members = cib.Status.Nodes
@@ -101,7 +104,7 @@ public static class FencingNodes
             .Select(device => device.Id)
             .ToHashSet(StringComparer.Ordinal);
 
-    // A monitor of it runs there, and said last that the device answers.
+    // Returns true if the node monitors one of the devices and its last start or monitor succeeded.
     private static bool Watches(Cib cib, string node, HashSet<string> devices) =>
         cib.Status.Find(node)!.History.Any(history => devices.Contains(history.ResourceId)
             && history.Entries.Where(entry => entry.Status != OperationStatus.Pending).MaxBy(entry => entry.CallId)

@@ -7,18 +7,18 @@ using Ha.Resources.Watchdog;
 
 namespace Ha.Actors.Fencing;
 
-/// <summary>A node's watchdog, for its actors.</summary>
-/// <param name="Keeper">Pats it.</param>
-/// <param name="Record">What is left to the next program.</param>
-/// <param name="RunsSomething">Whether something of the cluster's may run on this host.</param>
+/// <summary>The watchdog of a node, as its actors use it.</summary>
+/// <param name="Keeper">Feeds the watchdog.</param>
+/// <param name="Record">Stores the watchdog promise for the next incarnation of the daemon.</param>
+/// <param name="RunsSomething">Returns true if any cluster resource may be running on this host.</param>
 public sealed record NodeWatchdog(WatchdogKeeper Keeper, IWatchdogRecord Record, Func<Cib, bool> RunsSomething)
 {
-    /// <summary>Opens a watchdog, which begins its time; unless the last program's time may be running out while others
-    /// count on it: then only when this node may live.</summary>
-    /// <param name="open">Opens it, and says which time it has.</param>
-    /// <param name="timeout">Its time, where that is not known before.</param>
-    /// <param name="record">What the last program left.</param>
-    /// <param name="runsSomething">Whether something of the cluster's may run on this host.</param>
+    /// <summary>Opens the watchdog, which restarts its countdown. If that would break a promise of the previous
+    /// incarnation, the watchdog is opened only when it is first fed.</summary>
+    /// <param name="open">Opens the device and returns it with its actual timeout.</param>
+    /// <param name="timeout">The timeout to assume before the device is opened.</param>
+    /// <param name="record">The promise that the previous incarnation stored.</param>
+    /// <param name="runsSomething">Returns true if any cluster resource may be running on this host.</param>
     public static NodeWatchdog Open(
         Func<(IWatchdog Device, TimeSpan Timeout)> open, TimeSpan timeout, IWatchdogRecord record,
         Func<Cib, bool> runsSomething)
@@ -31,9 +31,23 @@ public sealed record NodeWatchdog(WatchdogKeeper Keeper, IWatchdogRecord Record,
     }
 }
 
-/// <summary>Has the watchdog patted while this host may live. Where the cluster counts on watchdogs
-/// (fencing-watchdog-timeout), it promises the others when this host is off, after they have last heard it, and keeps
-/// that.</summary>
+/// <summary>Feeds the watchdog while this host may keep running. With fencing-watchdog-timeout, it also publishes and
+/// keeps a promise: within that time after its last quorum contact, this host has reset or runs no resources. This is
+/// similar to diskless SBD.</summary>
+/// <remarks>
+/// <para>While a promise is in force and resources may be running, the watchdog is fed only if the reset would still
+/// occur within the promised time after the last acknowledged heartbeat. Otherwise the other nodes would count an
+/// isolated or hung node as fenced while its resources kept running.</para>
+/// <para>A promise binds this node from the moment it is proposed, and the shortest known promise applies. The other
+/// nodes may commit a promise without this node learning of it.</para>
+/// <para>The promise and the last contact time are stored before the promise is proposed. Otherwise a restarted daemon
+/// would feed the watchdog and break its predecessor's promise.</para>
+/// <para>With a promise, an active node counts as running resources even if it runs none yet, because the executor may
+/// be about to start one.</para>
+/// <para>With a promise, a node that is the target of a pending fencing request stops feeding the watchdog.</para>
+/// <para>A promise is made only while heartbeats are acknowledged in time, and is withdrawn otherwise. Peers that run
+/// an older release do not acknowledge heartbeats, and the node would reset although it is healthy.</para>
+/// </remarks>
 public sealed class WatchdogActor(IActorRef replica, NodeHands hands, NodeWatchdog watchdog) : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan s_longestInterval = TimeSpan.FromSeconds(1);
@@ -42,10 +56,14 @@ public sealed class WatchdogActor(IActorRef replica, NodeHands hands, NodeWatchd
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly string _self = hands.Config.Self;
 
-    // Promises that were sent and may yet be committed: the strictest of all counts.
+    // The promises that were proposed and may still be committed. Invariant: a promise is added here before it is
+    // proposed.
     private readonly List<TimeSpan> _open = [];
     private ReplicaView? _view;
+    /// <summary>The promise of the previous incarnation. It stays in force until this incarnation has joined.</summary>
     private TimeSpan? _left;
+    /// <summary>The send time of the latest heartbeat that a quorum acknowledged. Invariant: it never
+    /// decreases.</summary>
     private TimeSpan? _heardAt;
     private TimeSpan _activeAt;
     private bool _isAsking;
@@ -59,7 +77,8 @@ public sealed class WatchdogActor(IActorRef replica, NodeHands hands, NodeWatchd
     private TimeSpan Interval =>
         watchdog.Keeper.Interval < s_longestInterval ? watchdog.Keeper.Interval : s_longestInterval;
 
-    // The program is known by this name, with a number of its own for each time that it has joined.
+    // True if the CIB shows this incarnation as joined. The incarnation there is this daemon's ID with a counter
+    // appended.
     private bool HasJoined => _view is { IsActive: true } view
         && view.Cib.Status.Find(_self) is { IsProcessUp: true, Join: "member" } state && IsOwn(state);
 
@@ -124,12 +143,14 @@ public sealed class WatchdogActor(IActorRef replica, NodeHands hands, NodeWatchd
         _open.RemoveAll(promise => promise == Promised);
         if (_left is not null && HasJoined)
         {
-            // With the new program's account the old one's word is gone from the log.
+            // This incarnation's report has removed the previous incarnation's promise from the CIB.
             _left = null;
             Keep();
         }
     }
 
+    /// <summary>Feeds the watchdog if that is allowed, sends a heartbeat and updates the promise. Runs at least once
+    /// per second.</summary>
     private void Look()
     {
         var promise = InForce();
@@ -156,7 +177,8 @@ public sealed class WatchdogActor(IActorRef replica, NodeHands hands, NodeWatchd
         Timers.After("round", new Round(), Interval);
     }
 
-    // Where others count on it, what may begin in a moment runs already: the actor that begins it may be behind.
+    // Returns true if resources may be running. With a promise in force, that includes resources that could start at
+    // any moment, because the executor may still be processing an intent.
     private bool MayRun(TimeSpan? promise) => _view is not { } view
         ? promise is not null
         : (watchdog.RunsSomething(view.Cib)
@@ -202,15 +224,15 @@ public sealed class WatchdogActor(IActorRef replica, NodeHands hands, NodeWatchd
         }
     }
 
-    // What the others may know, and count on: the shortest time of all.
+    // Returns the shortest promise that other nodes may rely on, or null if there is none.
     private TimeSpan? InForce()
     {
         var known = ((TimeSpan?[])[_left, Promised]).OfType<TimeSpan>().Concat(_open).ToList();
         return known.Count == 0 ? null : known.Min();
     }
 
-    // Said only while the others answer. Where they do not, though changes are taken, the word is taken back: they may
-    // run a release that knows nothing of this.
+    // Proposes the promise while heartbeats are acknowledged in time, and withdraws it otherwise. If changes commit but
+    // heartbeats are not acknowledged, the peers may run a release that does not support them.
     private void Promise(TimeSpan? wanted)
     {
         if (!HasJoined || _isAsking)
@@ -244,7 +266,8 @@ public sealed class WatchdogActor(IActorRef replica, NodeHands hands, NodeWatchd
             s_changeDeadline));
     }
 
-    // Before anybody can know of it.
+    // Stores the promise and the last contact time for the next incarnation. This must succeed before a promise is
+    // proposed.
     private bool Keep() => watchdog.Record.Write(InForce() is { } promise && _heardAt is { } at
         ? new WatchdogLegacy(promise, Context.Now - at) : null);
 

@@ -4,19 +4,21 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Fencing;
 
-/// <summary>Since when nodes are in no epoch, as this one knows by the log: whoever is in none has not been heard by a
-/// majority since. Where something of the log was not seen, nothing is known.</summary>
-/// <param name="Commit">The last entry that was seen.</param>
-/// <param name="Since">By node, on the actor's clock.</param>
+/// <summary>Tracks since when each node has been outside the active epoch. Such a node has had no quorum contact since
+/// that time. If this node skipped log entries, for example with a snapshot, the times are reset.</summary>
+/// <param name="Commit">The index of the last entry processed.</param>
+/// <param name="Since">For each absent node, the time when it was first seen outside an active epoch, on the actors'
+/// monotonic clock.</param>
 public sealed record Absences(long Commit, ImmutableSortedDictionary<string, TimeSpan> Since)
 {
-    /// <summary>Nothing known.</summary>
+    /// <summary>The initial state, with no absences.</summary>
     public static Absences None { get; } =
         new(-1, ImmutableSortedDictionary.Create<string, TimeSpan>(StringComparer.Ordinal));
 
-    /// <summary>What is known after an event.</summary>
+    /// <summary>Returns the absences after a replica event.</summary>
     public Absences After(ReplicaEvent.Moved moved, TimeSpan now)
     {
+        // After a gap in the changes, a node may have rejoined unnoticed, so all countdowns start again.
         var since = moved.View.CommitIndex == Commit + moved.Changes.Count ? Since : None.Since;
         foreach (var change in moved.Changes)
         {
@@ -38,34 +40,35 @@ public sealed record Absences(long Commit, ImmutableSortedDictionary<string, Tim
     }
 }
 
-/// <summary>What follows for a node whose own watchdog is to make it harmless.</summary>
+/// <summary>The state of fencing a node through its own watchdog.</summary>
 public abstract record WatchdogNext
 {
     private WatchdogNext()
     {
     }
 
-    /// <summary>It is off, or runs nothing.</summary>
+    /// <summary>The wait is over: the node has reset or runs no resources.</summary>
     public sealed record Over : WatchdogNext;
 
-    /// <summary>Look again then.</summary>
+    /// <summary>Check again after the given time.</summary>
     public sealed record Wait(TimeSpan Time) : WatchdogNext;
 
-    /// <summary>Nobody can count on it.</summary>
+    /// <summary>The node's watchdog cannot be relied on, for the given reason.</summary>
     public sealed record Never(string Why) : WatchdogNext;
 }
 
-/// <summary>When a lost node counts as dead since its own watchdog has restarted it: pure. It must have promised that
-/// before it was lost, and the whole time must have passed since it can last have been heard.</summary>
+/// <summary>Decides when a failed node counts as fenced by its own watchdog. The node must have published a promise
+/// before it failed, and the full time must have passed since its last possible quorum contact. Pure
+/// functions.</summary>
 public static class WatchdogWait
 {
     private static readonly TimeSpan s_look = TimeSpan.FromSeconds(1);
 
-    /// <summary>What is to be done now.</summary>
-    /// <param name="view">What this node knows.</param>
-    /// <param name="target">The lost node.</param>
-    /// <param name="absences">Since when it is in no epoch.</param>
-    /// <param name="now">The actor's clock.</param>
+    /// <summary>Returns the state of the target's watchdog fencing.</summary>
+    /// <param name="view">The committed state on this node.</param>
+    /// <param name="target">The node to fence.</param>
+    /// <param name="absences">The times since which nodes have been outside the epoch.</param>
+    /// <param name="now">The current time on the actors' monotonic clock.</param>
     public static WatchdogNext Next(ReplicaView view, string target, Absences absences, TimeSpan now)
     {
         if (WatchdogPromise.Asked(view.Cib.Configuration) is not { } asked)
@@ -79,7 +82,8 @@ public static class WatchdogWait
                 $"{target} had not said that its watchdog restarts it when it has lost the others");
         }
 
-        // A member that hears of its fencing is not patted any more, and goes soon; without an epoch nobody is counted.
+        // A target that is still a member stops feeding its watchdog when it sees the request, and soon drops out.
+        // Without an active epoch, no countdown runs.
         if (!view.IsActive || !absences.Since.TryGetValue(target, out var since))
         {
             return new WatchdogNext.Wait(s_look);

@@ -2,9 +2,8 @@ using System.Runtime.InteropServices;
 
 namespace Ha.Actors.Messaging;
 
-/// <summary>Corosync's client libraries: functions and layouts, nothing else. Loaded at the first call, so that a
-/// program
-/// which makes none runs without them. Source: corosync 3, cpg.h, quorum.h, cmap.h (64 bit).</summary>
+/// <summary>P/Invoke declarations for corosync's client libraries. They are loaded on the first call, so a daemon that
+/// does not use corosync runs without them. Source: corosync 3, cpg.h, quorum.h and cmap.h (64-bit).</summary>
 internal static unsafe partial class Corosync
 {
     public const int Ok = 1;
@@ -14,14 +13,14 @@ internal static unsafe partial class Corosync
     public const int TrackCurrentAndChanges = 3;
     public const uint DeliverInitialTotem = 1;
 
-    /// <summary>QUORUM_FREE: there are no callbacks then.</summary>
+    /// <summary>QUORUM_FREE: corosync has no quorum provider and sends no quorum callbacks.</summary>
     public const uint NoQuorumProvider = 0;
 
     private const string Cpg = "libcpg.so.4";
     private const string Quorum = "libquorum.so.5";
     private const string Cmap = "libcmap.so.4";
 
-    /// <summary>A group's name: a length and 128 bytes.</summary>
+    /// <summary>A group name (<c>struct cpg_name</c>).</summary>
     [StructLayout(LayoutKind.Sequential)]
     public struct GroupName
     {
@@ -29,7 +28,7 @@ internal static unsafe partial class Corosync
         public fixed byte Value[128];
     }
 
-    /// <summary>A process in a group.</summary>
+    /// <summary>A process in a group (<c>struct cpg_address</c>).</summary>
     [StructLayout(LayoutKind.Sequential)]
     public struct Address
     {
@@ -38,7 +37,7 @@ internal static unsafe partial class Corosync
         public uint Reason;
     }
 
-    /// <summary>A ring; passed by value.</summary>
+    /// <summary>A ring ID (<c>struct cpg_ring_id</c>), which callbacks receive by value.</summary>
     [StructLayout(LayoutKind.Sequential)]
     public struct Ring
     {
@@ -46,7 +45,7 @@ internal static unsafe partial class Corosync
         public ulong Sequence;
     }
 
-    /// <summary>Callbacks of a group, model 1.</summary>
+    /// <summary>The CPG callbacks (<c>cpg_model_v1_data_t</c>).</summary>
     [StructLayout(LayoutKind.Sequential)]
     public struct CpgModel
     {
@@ -58,7 +57,7 @@ internal static unsafe partial class Corosync
         public uint Flags;
     }
 
-    /// <summary>Callbacks of quorum, model 1.</summary>
+    /// <summary>The quorum callbacks (<c>quorum_model_v1_data_t</c>).</summary>
     [StructLayout(LayoutKind.Sequential)]
     public struct QuorumModel
     {
@@ -67,7 +66,7 @@ internal static unsafe partial class Corosync
         public nint NodeList;
     }
 
-    /// <summary>A piece of a message.</summary>
+    /// <summary>A buffer to send (<c>struct iovec</c>).</summary>
     [StructLayout(LayoutKind.Sequential)]
     public struct IoVector
     {
@@ -141,7 +140,7 @@ internal static unsafe partial class Corosync
     [LibraryImport("libc", EntryPoint = "poll", SetLastError = true)]
     public static partial int Poll(PollEntry* entries, ulong count, int timeoutMs);
 
-    /// <summary>A descriptor to watch.</summary>
+    /// <summary>A file descriptor to poll (<c>struct pollfd</c>).</summary>
     [StructLayout(LayoutKind.Sequential)]
     public struct PollEntry
     {

@@ -3,23 +3,24 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Messaging;
 
-/// <summary>What corosync runs with now. It reads its file again when it is told to (corosync-cfgtool -R), so this is
-/// read again whenever the members change, and now and then.</summary>
-/// <param name="Nodes">Its node list, by number.</param>
-/// <param name="IsTwoNode">It keeps quorum with one of two nodes.</param>
-/// <param name="IsEncrypted">What goes over the ring is encrypted.</param>
-/// <param name="RingAddresses">Addresses, or names, that the nodes speak from.</param>
+/// <summary>Corosync's running configuration. Corosync reloads its file on <c>corosync-cfgtool -R</c>, so this is read
+/// again at each membership change and periodically.</summary>
+/// <param name="Nodes">The node list, sorted by ID.</param>
+/// <param name="IsTwoNode">True if <c>two_node</c> is set, so one of two nodes keeps quorum.</param>
+/// <param name="IsEncrypted">True if ring traffic is encrypted.</param>
+/// <param name="RingAddresses">The ring addresses or host names of all nodes.</param>
 internal sealed unsafe record CorosyncConfiguration(
     ValueList<LinkNode> Nodes, bool IsTwoNode, bool IsEncrypted, ValueList<string> RingAddresses)
 {
     private const int MaxNodes = 384;
     private const int MaxRings = 8;
 
-    // Places in the list may be empty for a moment while it is read again.
+    // The number of consecutive missing indexes that ends the node list. Entries can be missing briefly during a
+    // reload.
     private const int MaxGap = 8;
 
-    /// <summary>Reads it.</summary>
-    /// <returns>Null, with the library's error number, when corosync does not answer.</returns>
+    /// <summary>Reads the configuration from cmap.</summary>
+    /// <returns>Null, with the library's error code, if corosync does not respond.</returns>
     public static CorosyncConfiguration? Read(out int error)
     {
         ulong cmap;

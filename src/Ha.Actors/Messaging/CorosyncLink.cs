@@ -7,12 +7,12 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Messaging;
 
-/// <summary>The link over corosync: a process group for messages, votequorum for quorum. One thread connects and
-/// dispatches; it never waits inside of a callback. Sending is done under a lock, since a handle is not safe for two
+/// <summary>The cluster link over corosync, with CPG for messages and votequorum for quorum. One thread connects and
+/// dispatches callbacks, which must not block. Sends take a lock, because a CPG handle is not safe for concurrent
 /// senders.</summary>
-/// <param name="group">Name of the process group, at most 128 bytes.</param>
-/// <param name="self">This node's own name.</param>
-/// <param name="allowPlaintext">Go on although the ring is not encrypted.</param>
+/// <param name="group">The name of the process group, at most 128 bytes.</param>
+/// <param name="self">The name of this node.</param>
+/// <param name="allowPlaintext">True to connect even if the ring is not encrypted.</param>
 public sealed unsafe class CorosyncLink(string group, string self, bool allowPlaintext) : IClusterLink, IDisposable
 {
     private const int PollTimeoutMs = 200;
@@ -21,7 +21,8 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
     private const int MinRetryMs = 20;
     private const int MaxRetryMs = 500;
 
-    // A list that is read again without a change of the members is seen after 30 s.
+    // The number of idle polls (30 s) after which the configuration is read again, to detect a reload without a
+    // membership change.
     private const int MaxQuietPolls = 150;
 
     private readonly Lock _gate = new();
@@ -36,8 +37,8 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
 
     private volatile IReadOnlyCollection<IPAddress> _ringAddresses = [];
 
-    /// <summary>Addresses that the nodes' corosync speaks from, as far as they are known: names in its list are looked
-    /// up beside all else, so nobody who asks waits for a name server.</summary>
+    /// <summary>The known ring addresses of all nodes. Host names are resolved in the background, so callers never wait
+    /// for DNS.</summary>
     public IReadOnlyCollection<IPAddress> RingAddresses => _ringAddresses;
 
     /// <inheritdoc/>
@@ -131,7 +132,7 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
         _self.Free();
     }
 
-    // What corosync runs with, or why this node cannot work with it.
+    // Returns corosync's configuration, or null with the reason why this node cannot use it.
     private CorosyncConfiguration? ReadConfiguration(out string why)
     {
         if (CorosyncConfiguration.Read(out var error) is not { } read)
@@ -276,7 +277,8 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
         }
     }
 
-    // Said before the members' change that it may explain. The answer takes corosync well under a millisecond.
+    // Reads the configuration and reports any change. Called before a membership event, so that a new member already
+    // has a name. Corosync responds in well under a millisecond.
     private void ReadAgain()
     {
         _quietPolls = 0;
@@ -305,7 +307,7 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
         }
         catch (SocketException)
         {
-            // Corosync had it in its time; now nobody knows it.
+            // The name no longer resolves, although corosync resolved it earlier.
             return [];
         }
     }

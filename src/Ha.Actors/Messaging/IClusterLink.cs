@@ -3,102 +3,104 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Messaging;
 
-/// <summary>The cluster engine as the rest sees it: ordered messages, membership, quorum. Behind it is the embedded
-/// one, corosync, or one of a simulated world.</summary>
+/// <summary>The interface to the cluster engine: ordered multicast, membership and quorum. It is implemented by the
+/// embedded engine, corosync and the simulator.</summary>
 public interface IClusterLink
 {
-    /// <summary>Addresses that the engines of the nodes speak from, as far as they are known.</summary>
+    /// <summary>The known addresses that the nodes' engines use.</summary>
     IReadOnlyCollection<IPAddress> RingAddresses => [];
 
-    /// <summary>Connects, joins the group and starts to report events, from a thread of its own; it reconnects by
-    /// itself
-    /// after <see cref="LinkEvent.Lost"/>.</summary>
+    /// <summary>Connects, joins the group and starts reporting events from the link's own thread. The link reconnects
+    /// automatically after <see cref="LinkEvent.Lost"/>.</summary>
     void Start(Action<LinkEvent> onEvent);
 
-    /// <summary>Leaves the group and ends.</summary>
+    /// <summary>Leaves the group and stops the link.</summary>
     void Stop();
 
-    /// <summary>Hands a message over for ordered delivery to all members, oneself among them. Never waits.</summary>
+    /// <summary>Submits a message for ordered delivery to all members, including this one. Never blocks.</summary>
     SendOutcome Multicast(ReadOnlyMemory<byte> message);
 }
 
-/// <summary>What became of a message that was handed over.</summary>
+/// <summary>The result of submitting a message to the engine.</summary>
 public enum SendOutcome
 {
-    /// <summary>Taken; it will be delivered unless the membership breaks.</summary>
+    /// <summary>The engine accepted the message and will deliver it unless the membership changes.</summary>
     Sent,
 
-    /// <summary>Not taken: the queue is full. Try again soon.</summary>
+    /// <summary>The engine cannot accept the message at the moment, for example because its queue is full. Retry
+    /// shortly.</summary>
     TryAgain,
 
-    /// <summary>Not taken: there is no connection.</summary>
+    /// <summary>The message was not accepted because the engine is disconnected.</summary>
     Lost,
 }
 
-/// <summary>A configuration of the ring. Both sides of a split may use the same sequence: compare the pair.</summary>
-/// <param name="Representative">Node id of the ring's representative.</param>
-/// <param name="Sequence">Number of the configuration.</param>
+/// <summary>Identifies one membership of the engine, which corosync calls a ring. Both sides of a partition can use the
+/// same sequence number, so always compare both fields.</summary>
+/// <param name="Representative">The node ID of the ring's representative.</param>
+/// <param name="Sequence">The ring's sequence number.</param>
 public readonly record struct RingId(uint Representative, ulong Sequence)
 {
     /// <inheritdoc/>
     public override string ToString() => $"{Representative}.{Sequence:x}";
 }
 
-/// <summary>A process in the group.</summary>
+/// <summary>A daemon in the engine's process group, identified by node ID and process ID.</summary>
 public readonly record struct LinkMember(uint NodeId, uint ProcessId) : IComparable<LinkMember>
 {
     /// <inheritdoc/>
     public int CompareTo(LinkMember other) =>
         NodeId != other.NodeId ? NodeId.CompareTo(other.NodeId) : ProcessId.CompareTo(other.ProcessId);
 
-    /// <summary>Orders by node, then process.</summary>
+    /// <summary>Compares by node ID, then by process ID.</summary>
     public static bool operator <(LinkMember left, LinkMember right) => left.CompareTo(right) < 0;
 
-    /// <summary>Orders by node, then process.</summary>
+    /// <summary>Compares by node ID, then by process ID.</summary>
     public static bool operator >(LinkMember left, LinkMember right) => left.CompareTo(right) > 0;
 
-    /// <summary>Orders by node, then process.</summary>
+    /// <summary>Compares by node ID, then by process ID.</summary>
     public static bool operator <=(LinkMember left, LinkMember right) => left.CompareTo(right) <= 0;
 
-    /// <summary>Orders by node, then process.</summary>
+    /// <summary>Compares by node ID, then by process ID.</summary>
     public static bool operator >=(LinkMember left, LinkMember right) => left.CompareTo(right) >= 0;
 }
 
-/// <summary>What the engine says.</summary>
+/// <summary>An event from the cluster engine.</summary>
 public abstract record LinkEvent
 {
     private LinkEvent()
     {
     }
 
-    /// <summary>There is a connection; membership follows.</summary>
-    /// <param name="Local">This process.</param>
-    /// <param name="LocalName">Name of this node in the engine's node list; empty when it has none.</param>
+    /// <summary>The link has connected. Membership events follow.</summary>
+    /// <param name="Local">This daemon.</param>
+    /// <param name="LocalName">This node's name in the engine's node list; empty if it has none.</param>
     /// <param name="Nodes">The engine's node list.</param>
-    /// <param name="IsTwoNode">The engine keeps quorum with one of two nodes.</param>
+    /// <param name="IsTwoNode">True if the engine keeps quorum with one of two nodes.</param>
     public sealed record Connected(
         LinkMember Local, string LocalName, ValueList<LinkNode> Nodes, bool IsTwoNode) : LinkEvent;
 
-    /// <summary>The engine's node list is another one, or may be: said before each change of the members, so that who
-    /// comes has a name.</summary>
+    /// <summary>The engine's node list may have changed. This precedes the related membership change, so that a new
+    /// member already has a name.</summary>
     public sealed record NodesRead(ValueList<LinkNode> Nodes, bool IsTwoNode) : LinkEvent;
 
-    /// <summary>A message, in the one order of all members.</summary>
+    /// <summary>A message was delivered. All members receive messages in the same order.</summary>
     public sealed record Delivered(LinkMember Sender, ReadOnlyMemory<byte> Message) : LinkEvent;
 
-    /// <summary>The group's members changed, ordered with the messages.</summary>
+    /// <summary>The group's membership changed. This event is ordered with the messages.</summary>
     public sealed record MembersChanged(
         ValueList<LinkMember> Members, ValueList<LinkMember> Joined, ValueList<LinkMember> Left) : LinkEvent;
 
-    /// <summary>The ring changed; comes after the members' change.</summary>
+    /// <summary>The ring changed. This event follows the membership change.</summary>
     public sealed record RingChanged(RingId Ring, ValueList<uint> Nodes) : LinkEvent;
 
-    /// <summary>Quorum or the ring that it counts changed; not ordered with the others.</summary>
+    /// <summary>The quorum state, or the ring that it refers to, changed. This event is not ordered with the
+    /// others.</summary>
     public sealed record QuorumChanged(RingId Ring, bool IsQuorate, ValueList<uint> Nodes) : LinkEvent;
 
-    /// <summary>There is no connection any more.</summary>
+    /// <summary>The connection to the engine was lost or could not be established.</summary>
     public sealed record Lost(string Reason) : LinkEvent;
 }
 
-/// <summary>A node in the engine's node list.</summary>
+/// <summary>A node in the engine's configured node list.</summary>
 public sealed record LinkNode(uint NodeId, string Name, int Votes);

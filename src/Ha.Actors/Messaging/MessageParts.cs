@@ -2,25 +2,25 @@ using System.Buffers.Binary;
 
 namespace Ha.Actors.Messaging;
 
-/// <summary>Long messages in parts: the engine takes 1 MiB at most, and a long message delays its token and so the
-/// detection
-/// of failures. A part says which message it belongs to, which part it is and of how many; then come its
-/// bytes.</summary>
+/// <summary>Splits long messages into parts. Corosync accepts at most 1 MiB, and a long message delays its token and
+/// therefore failure detection. Each part has a header with the message number, the part's index and the number of
+/// parts.</summary>
 public static class MessageParts
 {
-    /// <summary>Most bytes in one part, its own ten bytes of header left out.</summary>
+    /// <summary>The maximum payload of one part in bytes, excluding the 10-byte header.</summary>
     public const int MaxPartBytes = 48 * 1024;
 
-    /// <summary>Most parts of one message: 12 MiB in all.</summary>
+    /// <summary>The maximum number of parts in a message, which makes 12 MiB in total.</summary>
     public const int MaxParts = 256;
 
     internal const int HeaderBytes = 10;
     internal const ushort Magic = 0x4861;
 
-    /// <summary>The parts of a message, in order.</summary>
-    /// <param name="message">At most <see cref="MaxParts"/> times <see cref="MaxPartBytes"/> bytes.</param>
-    /// <param name="number">Different from that of the sender's message before.</param>
-    /// <param name="isFollowed">Another message is right behind it: see <see cref="IsFollowed"/>.</param>
+    /// <summary>Returns the parts of a message, in order.</summary>
+    /// <param name="message">The message, at most <see cref="MaxParts"/> times <see cref="MaxPartBytes"/>
+    /// bytes.</param>
+    /// <param name="number">A message number that differs from the sender's previous one.</param>
+    /// <param name="isFollowed">True if another message follows immediately; see <see cref="IsFollowed"/>.</param>
     public static IEnumerable<byte[]> Split(ReadOnlyMemory<byte> message, uint number, bool isFollowed = false)
     {
         var count = Math.Max(1, (message.Length + MaxPartBytes - 1) / MaxPartBytes);
@@ -39,24 +39,23 @@ public static class MessageParts
         }
     }
 
-    /// <summary>Its sender hints that another message is right behind this part. A message of one part needs no number,
-    /// and no version reads it: so 0 says that.</summary>
+    /// <summary>Returns true if the sender hinted that another message follows immediately. The hint is message number
+    /// 0 on a single-part message, whose number no release uses otherwise.</summary>
     public static bool IsFollowed(ReadOnlySpan<byte> part) =>
         part.Length >= HeaderBytes && BinaryPrimitives.ReadUInt32BigEndian(part[2..]) == 0;
 }
 
-/// <summary>Puts parts together again, for each sender. Parts of one sender come in order; a message that is not whole
-/// when
-/// another begins is dropped.</summary>
+/// <summary>Reassembles messages from their parts, per sender. A sender's parts arrive in order, and an incomplete
+/// message is dropped when the next one begins.</summary>
 public sealed class PartCollector
 {
     private readonly SortedDictionary<LinkMember, Unfinished> _unfinished = [];
 
-    /// <summary>Takes a part from bytes that anyone in the group may have sent.</summary>
-    /// <param name="sender">Who sent it, as the engine says.</param>
-    /// <param name="part">The part.</param>
-    /// <param name="message">The whole message with its last part; null before.</param>
-    /// <returns>Why the part was dropped; empty when it was taken.</returns>
+    /// <summary>Validates and adds a part, which any process in the group may have sent.</summary>
+    /// <param name="sender">The sender, as the engine reports it.</param>
+    /// <param name="part">The part, with its header.</param>
+    /// <param name="message">The complete message if this was its last part; otherwise null.</param>
+    /// <returns>The reason why the part was dropped; empty if it was accepted.</returns>
     public string Add(LinkMember sender, ReadOnlyMemory<byte> part, out ReadOnlyMemory<byte>? message)
     {
         message = null;
@@ -105,7 +104,7 @@ public sealed class PartCollector
         return "";
     }
 
-    /// <summary>Forgets what is not whole of senders that are gone.</summary>
+    /// <summary>Discards the incomplete messages of senders that are no longer members.</summary>
     public void Keep(IEnumerable<LinkMember> members)
     {
         var present = members.ToHashSet();

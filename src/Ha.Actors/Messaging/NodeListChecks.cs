@@ -2,16 +2,15 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Messaging;
 
-/// <summary>What corosync's configuration must say before this node joins; each refusal is a sentence with the next
-/// step.</summary>
+/// <summary>Checks corosync's configuration before this node joins. Each error message includes the fix.</summary>
 public static class NodeListChecks
 {
-    /// <summary>The others name this host by corosync's list alone: an epoch in which it has another name than it has
-    /// for itself would never hold.</summary>
-    /// <param name="self">This node's own name.</param>
-    /// <param name="id">Its number.</param>
-    /// <param name="nodes">Corosync's list.</param>
-    /// <returns>Empty when it may join.</returns>
+    /// <summary>Checks that corosync's node list has this node under its own name. Peers take the name from that list,
+    /// and a node does not stay in an epoch that lists it under another name.</summary>
+    /// <param name="self">The name of this node.</param>
+    /// <param name="id">This node's corosync ID.</param>
+    /// <param name="nodes">Corosync's node list.</param>
+    /// <returns>An error message; empty if the node may join.</returns>
     public static string Refusal(string self, uint id, ValueList<LinkNode> nodes)
     {
         if (nodes.FirstOrDefault(node => node.NodeId == id) is not { } own)
@@ -31,16 +30,16 @@ public static class NodeListChecks
                 + $"/etc/ha/node.conf and restart ha, or name: {self} into the nodelist, {reload}";
     }
 
-    /// <summary>Without a provider corosync counts no votes, and never says who has quorum. Source:
-    /// quorum_model_initialize(3), quorum_type.</summary>
-    /// <param name="type">What it says of its quorum: 0 for none, 1 for votes.</param>
-    /// <returns>Empty when this node may join.</returns>
+    /// <summary>Checks that corosync has a quorum provider. Without one, it counts no votes and never reports quorum.
+    /// Source: quorum_model_initialize(3), quorum_type.</summary>
+    /// <param name="type">The quorum type: 0 for no provider, 1 if one is set.</param>
+    /// <returns>An error message; empty if the node may join.</returns>
     public static string RefusalOfQuorum(uint type) => type != Corosync.NoQuorumProvider ? ""
         : "corosync counts no votes: write provider: corosync_votequorum into the quorum section of corosync.conf on all hosts, "
             + "and restart corosync";
 
-    /// <summary>Is what goes over the ring encrypted? Source: corosync.conf(5), crypto_cipher, crypto_hash, and
-    /// secauth, which stands for aes256 and sha256 where these two are not set.</summary>
+    /// <summary>Returns true if ring traffic is encrypted. Source: corosync.conf(5). <c>secauth: on</c> implies aes256
+    /// and sha256 if crypto_cipher and crypto_hash are not set.</summary>
     public static bool IsEncrypted(string? cipher, string? hash, string? secauth)
     {
         var whenUnset = secauth == "on" ? "on" : "none";

@@ -4,17 +4,37 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
 
-/// <summary>Bringing all members of a new epoch to one base log. The base is the promised log with the highest epoch,
-/// then
-/// the highest index: never the longest, never a version counter.</summary>
+/// <summary>Brings all members of a new epoch to the same log, called the base, before the epoch accepts changes. This
+/// corresponds to log repair and InstallSnapshot in Raft.</summary>
+/// <remarks>
+/// <para>The base is the most up-to-date promised log: the highest epoch first, then the highest index (Raft's election
+/// restriction, section 5.4.1). If the longest log won, a node that appended many entries while it was partitioned
+/// would overwrite committed entries. Unlike in Raft, the leader need not hold the base: the member that holds it sends
+/// it to the others.</para>
+/// <para>A member discards its entries beyond the prefix that it shares with the base. They were never committed, and
+/// keeping them would leave different entries at the same index on different nodes.</para>
+/// <para>A transfer is accepted only if its hash chain is intact and ends in the base's hash. Each snapshot chunk
+/// carries its offset. Otherwise a lost chunk would produce a corrupt snapshot.</para>
+/// <para>The truncation, the new entries and the new log epoch are written in one transaction, and only then does the
+/// member send <c>Adopted</c>. Otherwise a crash could leave a log that claims the new epoch without its base, and that
+/// log could be chosen as the next base.</para>
+/// <para>The epoch starts when all members that promised have adopted the base. After a timeout, it starts without the
+/// slow ones if the rest have enough votes, so one slow disk cannot block the cluster.</para>
+/// <para>A member that was left behind requests a new epoch once it has the base. Otherwise it would stay outside the
+/// cluster until the next membership change.</para>
+/// </remarks>
 internal static class AdoptionMachine
 {
-    /// <summary>How many times the status time-out an adoption may take before the epoch goes on without the slow one.
-    /// </summary>
+    /// <summary>The number of status timeouts without progress after which the epoch starts without slow members, or
+    /// formation restarts.</summary>
     private const int PatienceFactor = 3;
 
+    /// <summary>Chooses the base from the closed set of promises and enters the adopting phase. The node that holds the
+    /// base sends it.</summary>
     public static ReplicaState Begin(Turn turn, ReplicaState state, ReplicaPhase.Promising promising)
     {
+        // All members sort the same promises in the same way, so they choose the same base. The epoch must come before
+        // the index.
         var (baseNode, best) = promising.Promises
             .OrderByDescending(promise => promise.Value.Log.Epoch)
             .ThenByDescending(promise => promise.Value.Log.Index)
@@ -36,6 +56,8 @@ internal static class AdoptionMachine
             : next;
     }
 
+    /// <summary>Collects one chunk of the base from the node that holds it, and adopts the base after the last
+    /// chunk.</summary>
     public static ReplicaState OnTransfer(Turn turn, ReplicaState state, uint sender, ClusterMessage.Transfer message)
     {
         if (state.Phase is not ReplicaPhase.Adopting adopting || adopting.HasAdopted
@@ -46,6 +68,7 @@ internal static class AdoptionMachine
         }
 
         var soFar = adopting.Received ?? new TransferSoFar(message.After, message.SnapshotHash, [], []);
+        // Keep a snapshot chunk only if it continues at the expected offset. The last message reveals any gap.
         soFar = soFar with
         {
             SnapshotParts = message.SnapshotPart.IsEmpty || message.SnapshotBytes != soFar.SnapshotBytes
@@ -59,8 +82,10 @@ internal static class AdoptionMachine
             : AskAgain(turn, next, received, "a part of the snapshot that was sent got lost");
     }
 
+    /// <summary>Announces the adoption to the other members once the base is on disk.</summary>
     public static ReplicaState OnBaseSaved(Turn turn, ReplicaState state, StoreWrite.AdoptBase saved)
     {
+        // A node that lost its log holds a complete one again, so its vote counts from here on.
         if (state.Log.Meta.LogEpoch == saved.Epoch)
         {
             state = state with { Disk = DiskState.Sound };
@@ -71,7 +96,7 @@ internal static class AdoptionMachine
         {
             if (adopting.HasMissed)
             {
-                // The others went on without this node; a new epoch takes it in, and now little is missing.
+                // The epoch started without this node. Request a new epoch, which needs only a small transfer.
                 return FormationMachine.Gather(turn, state with { IsAppending = false }, adopting.View);
             }
 
@@ -82,6 +107,8 @@ internal static class AdoptionMachine
         return state;
     }
 
+    /// <summary>Records that a member has the base on disk, and starts the epoch once all members that promised have
+    /// it.</summary>
     public static ReplicaState OnAdopted(Turn turn, ReplicaState state, uint sender, ClusterMessage.Adopted message)
     {
         switch (state.Phase)
@@ -105,6 +132,8 @@ internal static class AdoptionMachine
         }
     }
 
+    /// <summary>Handles a stalled adoption: starts the epoch if the members with the base have enough votes, and
+    /// otherwise restarts formation.</summary>
     public static ReplicaState OnTime(Turn turn, ReplicaState state, ReplicaPhase.Adopting adopting)
     {
         if (turn.Now - adopting.Since < turn.Config.StatusTimeout * PatienceFactor)
@@ -118,6 +147,7 @@ internal static class AdoptionMachine
             : FormationMachine.Gather(turn, state, adopting.View);
     }
 
+    /// <summary>Verifies a complete transfer against the base's hash and adopts it.</summary>
     private static ReplicaState Take(
         Turn turn, ReplicaState state, ReplicaPhase.Adopting adopting, TransferSoFar received)
     {
@@ -141,6 +171,8 @@ internal static class AdoptionMachine
         return Adopt(turn, state, adopting, received.After, snapshot, entries);
     }
 
+    /// <summary>Discards an unusable transfer. No request is sent: the base is transferred again in the next
+    /// formation.</summary>
     private static ReplicaState AskAgain(
         Turn turn, ReplicaState state, ReplicaPhase.Adopting adopting, string reason)
     {
@@ -148,11 +180,14 @@ internal static class AdoptionMachine
         return state with { Phase = adopting with { Received = null } };
     }
 
+    /// <summary>Replaces the log after <paramref name="keepThrough"/> with the base, in memory and in one disk
+    /// transaction.</summary>
     private static ReplicaState Adopt(
         Turn turn, ReplicaState state, ReplicaPhase.Adopting adopting, long keepThrough, LogSnapshot? snapshot,
         ValueList<LogEntry> entries)
     {
         var present = adopting.Promises.Keys.Select(state.NameOf).ToHashSet(StringComparer.Ordinal);
+        // A node that promised this epoch is running again, so it must no longer count as fenced.
         var meta = state.Log.Meta with
         {
             LogEpoch = adopting.Epoch,
@@ -168,7 +203,7 @@ internal static class AdoptionMachine
             }
 
             log = read!;
-            // Whoever follows the changes has to know the state that the next ones are made to.
+            // Publish the snapshot's state, because subscribers apply the following changes to it.
             turn.Moved([]);
         }
         else if (keepThrough < log.LastIndex)
@@ -192,6 +227,8 @@ internal static class AdoptionMachine
         };
     }
 
+    /// <summary>Sends each member the part of the base that it lacks, with a snapshot if those entries have been
+    /// compacted.</summary>
     private static void SendBase(Turn turn, ReplicaState state, ReplicaPhase.Adopting adopting)
     {
         var log = state.Log;
@@ -251,8 +288,8 @@ internal static class AdoptionMachine
             IsLast: true));
     }
 
-    // Where a member's log and ours part at the latest: at its end, when we have the same entry there; else at what it
-    // knows to be committed, which every base has.
+    // Returns an index up to which a member's log is known to match this log: the member's last index if the hashes
+    // match there, and otherwise its commit index, because every base contains all committed entries.
     private static long CommonIndex(ReplicaLog log, LogPosition position) =>
         log.HashAt(position.Index)?.Hex == position.Hash ? position.Index : Math.Min(position.Commit, log.LastIndex);
 

@@ -6,20 +6,20 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
 
-/// <summary>Messages between replicas as bytes: magic, version, length, checksum, then a kind and its fields in the
-/// order of <see cref="ClusterMessage"/>. Anyone in the group may have sent what arrives here, so nothing is believed
-/// before it is checked.</summary>
+/// <summary>Encodes and decodes <see cref="ClusterMessage"/>. The format is magic, version, length and checksum,
+/// followed by a message kind and its fields in declaration order. Any process in the group can send to this node, so
+/// all input is validated.</summary>
 public static class ClusterMessageCodec
 {
-    /// <summary>Longest message that is taken, in bytes; more would delay the engine's token.</summary>
+    /// <summary>The maximum size of a message in bytes. Larger messages would delay the engine's token.</summary>
     public const int MaxBytes = 12 * 1024 * 1024;
 
     private const uint Magic = 0x48614331; // HaC1
-    private const uint Version = 3; // 1 had a body of JSON; in 2 transfers did not say how much was sent.
+    private const uint Version = 3; // Increase this when the format changes.
     private const int HeaderBytes = 20;
     private const int ChecksumBytes = 8;
 
-    /// <summary>Bytes of a message.</summary>
+    /// <summary>Encodes a message, including its header.</summary>
     public static byte[] Encode(ClusterMessage message)
     {
         var writer = new WireWriter();
@@ -64,7 +64,7 @@ public static class ClusterMessageCodec
         return Seal(writer.Written);
     }
 
-    /// <summary>A body with its header.</summary>
+    /// <summary>Prepends the header to an encoded body.</summary>
     internal static byte[] Seal(ReadOnlySpan<byte> body)
     {
         var bytes = new byte[HeaderBytes + body.Length];
@@ -76,8 +76,8 @@ public static class ClusterMessageCodec
         return bytes;
     }
 
-    /// <summary>Reads a message.</summary>
-    /// <returns>False, with the reason in <paramref name="error"/>, for anything else. Throws nothing.</returns>
+    /// <summary>Decodes a message. Never throws.</summary>
+    /// <returns>False, with the reason in <paramref name="error"/>, if the bytes are not a valid message.</returns>
     public static bool TryDecode(ReadOnlySpan<byte> bytes, out ClusterMessage? message, out string error)
     {
         message = null;
@@ -101,11 +101,12 @@ public static class ClusterMessageCodec
         return message is not null;
     }
 
-    /// <summary>Reads a message that came in one part, as every member gets it.</summary>
-    /// <param name="part">The part as the engine delivered it.</param>
-    /// <param name="whole">The message in it.</param>
-    /// <param name="message">What it says.</param>
-    /// <param name="error">Why it says nothing.</param>
+    /// <summary>Decodes a delivered message. If it arrived in a single part, simulated replicas that receive the same
+    /// buffer share the decoded result.</summary>
+    /// <param name="part">The last part, as the engine delivered it.</param>
+    /// <param name="whole">The reassembled message.</param>
+    /// <param name="message">The decoded message, or null.</param>
+    /// <param name="error">The reason why decoding failed.</param>
     internal static bool TryDecode(
         ReadOnlyMemory<byte> part, ReadOnlyMemory<byte> whole, out ClusterMessage? message, out string error)
     {

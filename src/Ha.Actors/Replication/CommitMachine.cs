@@ -6,8 +6,32 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
 
-/// <summary>Taking changes in an active epoch: append, persist, tell, and commit when a majority has
-/// persisted.</summary>
+/// <summary>Replicates changes within an epoch: the leader assigns an index, every member appends and persists the
+/// entry, and the entry is committed once a quorum has it on disk. This corresponds to log replication in
+/// Raft.</summary>
+/// <remarks>
+/// <para>Only the leader (the node that proposed the epoch) assigns log indexes, so two different entries never share
+/// an epoch and an index.</para>
+/// <para>A member appends an entry only if it belongs to the current view and epoch, and continues the member's log by
+/// index and hash (Raft's log matching). Otherwise a delayed entry of an old epoch, or a message that the engine
+/// skipped, would make the replicas diverge. A gap is repaired by forming a new epoch.</para>
+/// <para>A member acknowledges an entry only after it is on disk. Delivery proves nothing: corosync can deliver a
+/// message to its sender alone, and an entry in memory is lost in a crash.</para>
+/// <para>An entry is committed when a quorum has acknowledged it with a matching hash in this epoch; see
+/// <see cref="VoteChecks.IsCommitted"/>. Acknowledgments are multicast, so each member computes the commit index
+/// itself. Only committed entries are applied to the CIB.</para>
+/// <para>The leader's first entry is <c>StartEpoch</c>, like the no-op entry of a new Raft leader. Committing it also
+/// commits the base. A node is active only from then on, so it never acts on a CIB that lacks an earlier epoch's
+/// commits.</para>
+/// <para>A client gets <c>Ok</c> only for a committed change, and <c>Fail</c> only for a change that can never take
+/// effect. If the deadline passes after the change was sent, the answer is <c>Unknown</c>, because a later epoch may
+/// still commit it. Request IDs are deduplicated, so a retry does not apply a change twice.</para>
+/// <para>A node whose entry hashes or CIB digest differ from those of a majority discards its log and rejoins as a
+/// learner. A node that cannot decode an entry stops voting instead of skipping the entry. In both cases it would
+/// otherwise act on a wrong CIB.</para>
+/// <para>The cluster clock carries over from epoch to epoch, so a jump of a host's wall clock neither expires failures
+/// nor causes fencing.</para>
+/// </remarks>
 internal static class CommitMachine
 {
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
@@ -17,8 +41,8 @@ internal static class CommitMachine
             new LogHash(message.Before), message.Index, message.Epoch, message.RequestId, message.Principal,
             message.Change.Span));
 
-    /// <summary>The epoch's base is held by enough: changes are taken. The coordinator's first change starts
-    /// it.</summary>
+    /// <summary>Enters the working phase after enough members have adopted the base. The leader then sends the epoch's
+    /// first entry, which names the members and the coordinator.</summary>
     public static ReplicaState Begin(Turn turn, ReplicaState state, ReplicaPhase.Adopting adopting)
     {
         var working = new ReplicaPhase.Working(
@@ -41,6 +65,8 @@ internal static class CommitMachine
         return Order(turn, next, $"epoch-{working.Epoch}", turn.Config.Self, CibCodec.Encode(start));
     }
 
+    /// <summary>Accepts a change from a local client. The change waits until it is committed or its deadline passes,
+    /// across epochs if necessary.</summary>
     public static ReplicaState OnPropose(Turn turn, ReplicaState state, ReplicaInput.Propose propose)
     {
         var waiting = new WaitingProposal(
@@ -56,16 +82,19 @@ internal static class CommitMachine
         return SendWaiting(turn, state with { Waiting = state.Waiting.SetItem(waiting.RequestId, waiting) }, waiting);
     }
 
-    /// <summary>A change wants a place: the sequencer gives it the next one.</summary>
+    /// <summary>On the leader, assigns the next log index to a change that a member forwarded. Other nodes ignore the
+    /// message.</summary>
     public static ReplicaState OnOperation(Turn turn, ReplicaState state, ClusterMessage.Operation message) =>
         state.Phase is ReplicaPhase.Working working && working.View.Key == message.View
         && working.Epoch == message.Epoch && working.Sequencer == state.Local!.Value.NodeId
             ? Order(turn, state, message.RequestId, message.Principal, message.Change)
             : state;
 
-    /// <summary>A change with its place.</summary>
+    /// <summary>Appends an entry from the leader, and writes it unless another entry follows immediately.</summary>
     public static ReplicaState OnAppend(Turn turn, ReplicaState state, ClusterMessage.Append message, bool isFollowed)
     {
+        // An entry shows that the leader has started the epoch. A node that does not have the base yet cannot append it
+        // and must join a later epoch.
         var ready = state.Phase is ReplicaPhase.Adopting adopting
             && adopting.View.Key == message.View && adopting.Epoch == message.Epoch
                 ? adopting is { HasAdopted: true, HasMissed: false }
@@ -79,13 +108,15 @@ internal static class CommitMachine
             return ready;
         }
 
+        // Log matching: the entry must directly continue this log. Single entries are not retransmitted, so a gap needs
+        // a new epoch.
         if (message.Index != ready.Log.LastIndex + 1 || message.Before != ready.Log.LastHash.Hex)
         {
             turn.Note(LogLevel.InfoLevel, $"entry {ready.Log.LastIndex + 1} was missed: the members compare their logs");
             return FormationMachine.Gather(turn, ready, working.View);
         }
 
-        // Whoever has the entry before it makes the same one of it.
+        // The entry depends only on the message, so simulated replicas share one instance.
         var entry = SharedWork.Of(message, (object?)null, s_entryOf);
         if (!entry.TryRead(out var change, out var error))
         {
@@ -110,13 +141,18 @@ internal static class CommitMachine
         return isFollowed ? next : Persist(turn, next);
     }
 
+    /// <summary>Returns true if this node is the coordinator and <paramref name="index"/> directly follows the commit
+    /// index, so the coordinator can plan ahead for that entry.</summary>
     private static bool Foresees(Turn turn, ReplicaState state, long index) => state.Log.CommitIndex == index - 1
         && ((ReplicaPhase.Working)state.Phase).Start?.Coordinator == turn.Config.Self;
 
+    /// <summary>Assigns the next log index to a change and multicasts the entry. Runs only on the leader.</summary>
     private static ReplicaState Order(
         Turn turn, ReplicaState state, string requestId, string principal, ReadOnlyMemory<byte> change)
     {
         var working = (ReplicaPhase.Working)state.Phase;
+        // Deduplicate: a member sends its waiting requests again in each new epoch, and clients retry with the same
+        // request ID.
         if (state.Log.Knows(requestId) || working.OnTheirWay.Contains(requestId))
         {
             return state;
@@ -142,10 +178,13 @@ internal static class CommitMachine
         };
     }
 
+    /// <summary>Acknowledges a batch of entries once it is on disk, and starts writing the next batch.</summary>
     public static ReplicaState OnAppended(Turn turn, ReplicaState state, StoreWrite.AppendEntries saved)
     {
         var last = saved.Entries[saved.Entries.Count - 1];
         var isAppending = state.IsAppending && last.Index < state.Log.IssuedIndex;
+        // The log may have been truncated while the write was in progress. The write counts only if the log still holds
+        // the same entry.
         var durable = state.Log.HashAt(last.Index) == last.Hash
             ? state with
             {
@@ -156,7 +195,7 @@ internal static class CommitMachine
         if (durable.Phase is ReplicaPhase.Working working && working.View.Key == saved.View
             && working.Epoch == saved.Epoch)
         {
-            // Its own word counts here at once: it would be no truer for having been around the cluster.
+            // Count this node's own acknowledgment immediately instead of waiting for the engine to deliver it back.
             var word = new ClusterMessage.Persisted(saved.View, saved.Epoch, last.Index, last.Hash.Hex);
             turn.Send(word);
             return OnPersisted(turn, Persist(turn, durable), state.Local!.Value.NodeId, word);
@@ -165,6 +204,8 @@ internal static class CommitMachine
         return Persist(turn, durable);
     }
 
+    /// <summary>Records a member's acknowledgment, then advances the commit index or detects that the logs have
+    /// diverged.</summary>
     public static ReplicaState OnPersisted(Turn turn, ReplicaState state, uint sender, ClusterMessage.Persisted message)
     {
         if (state.Phase is not ReplicaPhase.Working working || working.View.Key != message.View
@@ -177,7 +218,7 @@ internal static class CommitMachine
         var next = state with { Phase = working with { Persisted = working.Persisted.SetItem(sender, message) } };
         if (Agrees(state.Log, message))
         {
-            // A word about what is committed already makes nothing else so.
+            // An acknowledgment at or below the commit index cannot commit anything new.
             return message.Index > state.Log.CommitIndex ? Commit(turn, next) : next;
         }
 
@@ -188,10 +229,12 @@ internal static class CommitMachine
         return VoteChecks.Votes(state, others) >= VoteChecks.Quorum(state) ? Diverge(turn, next, working.View) : next;
     }
 
+    /// <summary>Returns true unless this log holds a different entry at the acknowledged index.</summary>
     private static bool Agrees(ReplicaLog log, ClusterMessage.Persisted persisted) =>
         log.HashAt(persisted.Index) is not { } own || own.Hex == persisted.Hash;
 
-    // A majority has something else: what this node has is worth nothing. It takes theirs, and counts again after that.
+    // A majority holds a different log or CIB, so this node's copy is wrong. Discard the log and rejoin as a learner,
+    // which votes again after it has adopted the majority's log.
     private static ReplicaState Diverge(Turn turn, ReplicaState state, LinkView view)
     {
         turn.Note(LogLevel.ErrorLevel, "a majority differs from this node: it acts no more until it has taken their log");
@@ -205,6 +248,8 @@ internal static class CommitMachine
         return FormationMachine.Gather(turn, next, view);
     }
 
+    /// <summary>Compares a member's CIB digest with the local one, and discards the log if a majority agrees on a
+    /// different digest.</summary>
     public static ReplicaState OnDigest(Turn turn, ReplicaState state, uint sender, ClusterMessage.Digest message)
     {
         if (state.Compared is not { } compared || compared.Index != message.Index || compared.Own == message.Value
@@ -223,10 +268,13 @@ internal static class CommitMachine
             : state with { Compared = compared with { Others = others } };
     }
 
+    /// <summary>Answers the proposals whose deadline has passed, and writes any entries that are still only in
+    /// memory.</summary>
     public static ReplicaState OnTime(Turn turn, ReplicaState state)
     {
         foreach (var waiting in state.Waiting.Values.Where(waiting => turn.Now >= waiting.DeadlineAt).ToList())
         {
+            // A change that was sent may still be committed later, so it must not be reported as failed.
             turn.Answer(waiting.RequestId, waiting.WasSent
                 ? new ChangeOutcome.Unknown(waiting.RequestId)
                 : new ChangeOutcome.Fail(WhyNot(state)) { IsLate = true });
@@ -239,12 +287,12 @@ internal static class CommitMachine
     private static string WhyNot(ReplicaState state) =>
         state.Epoch is EpochState.Inactive inactive ? $"no change can be committed here: {inactive.Reason}" : "too late";
 
-    // One batch is on its way to the disk at a time; what comes meanwhile goes with the next one.
+    // Group commit: only one batch is written at a time, and entries that arrive meanwhile go into the next batch.
     private static ReplicaState Persist(Turn turn, ReplicaState state) =>
         state.IsAppending || state.Phase is not ReplicaPhase.Working ? state : Flush(turn, state);
 
-    /// <summary>Writes every entry that is in memory alone: before a promise says that the log reaches so far, too.
-    /// </summary>
+    /// <summary>Starts writing all entries that are only in memory. Also called before a promise, which must not report
+    /// entries that a crash could lose.</summary>
     public static ReplicaState Flush(Turn turn, ReplicaState state)
     {
         if (state.Log.IssuedIndex >= state.Log.LastIndex)
@@ -263,10 +311,10 @@ internal static class CommitMachine
         };
     }
 
-    // The highest index that some member has on disk and enough others, too.
+    // Advances the commit index to the highest index that a quorum has on disk.
     private static ReplicaState Commit(Turn turn, ReplicaState state)
     {
-        // What is committed may change who votes, and so what else is.
+        // A committed entry can change the set of voters, so count the acknowledgments again after each advance.
         for (var reached = Reached(state); reached > state.Log.CommitIndex; reached = Reached(state))
         {
             state = Advance(turn, state, reached);
@@ -279,6 +327,8 @@ internal static class CommitMachine
         return state;
     }
 
+    /// <summary>Returns the highest index above the commit index that a quorum has on disk, or 0 if there is
+    /// none.</summary>
     private static long Reached(ReplicaState state)
     {
         var working = (ReplicaPhase.Working)state.Phase;
@@ -286,6 +336,7 @@ internal static class CommitMachine
         foreach (var (_, candidate) in working.Persisted)
         {
             var index = candidate.Index;
+            // An entry that this node has not received yet cannot be applied here, even if a quorum has it.
             if (index <= state.Log.CommitIndex || index <= reached || index > state.Log.LastIndex)
             {
                 continue;
@@ -306,6 +357,8 @@ internal static class CommitMachine
         return reached;
     }
 
+    /// <summary>Applies the entries up to <paramref name="reached"/> to the CIB, notifies subscribers and answers
+    /// waiting clients.</summary>
     private static ReplicaState Advance(Turn turn, ReplicaState state, long reached)
     {
         var log = state.Log;
@@ -349,7 +402,7 @@ internal static class CommitMachine
             .Where(start => start.Epoch == working.Epoch)
             .Select(start => (TimeSpan?)ClockAfter(turn, state, start)).LastOrDefault() ?? state.Clock;
         var hasStarted = ((ReplicaPhase.Working)state.Phase).Start is null && working.Start is not null;
-        // Everyone sees the new state before an asker hears that its change is in it.
+        // Publish the new state before answering, so that a client that gets Ok can read its own change.
         var next = state with { Log = log, Phase = working, Compared = compared, Clock = clock };
         turn.Moved(changes.ToValueList());
         foreach (var waiting in next.Waiting.Values.ToList())
@@ -370,11 +423,13 @@ internal static class CommitMachine
             : next;
     }
 
+    /// <summary>Handles a committed epoch start that does not list this node as a member.</summary>
     private static ReplicaState LeftOut(Turn turn, ReplicaState next, ReplicaPhase.Working working)
     {
         if (working.Start!.Members.FirstOrDefault(member => member.Incarnation == turn.Config.Incarnation) is { } alias)
         {
-            // It is in it, by another name: the next epoch would be the same. Another view may know better.
+            // The epoch lists this daemon under a different node name. A new epoch would do the same, so wait for a new
+            // view.
             var reason = EpochReasons.OtherName(turn.Config.Self, alias.Node);
             turn.Note(LogLevel.WarningLevel, reason);
             return next with { Phase = new ReplicaPhase.Unstable(reason, turn.Now) };
@@ -384,6 +439,8 @@ internal static class CommitMachine
         return FormationMachine.Gather(turn, next, working.View);
     }
 
+    /// <summary>Answers a proposal if its entry is committed and this node is active. Returns true if it was
+    /// answered.</summary>
     private static bool Answered(Turn turn, ReplicaState state, WaitingProposal waiting)
     {
         if (!state.Log.Requests.TryGetValue(waiting.RequestId, out var index)
@@ -399,7 +456,8 @@ internal static class CommitMachine
         return true;
     }
 
-    // What was meant for one epoch, and is not in the log with which another began, never will be.
+    // Fails a proposal that is restricted to an epoch that has ended and that is not in the log. Such a change can
+    // never be committed. Returns true if the proposal was answered.
     private static bool IsOver(Turn turn, ReplicaState state, WaitingProposal waiting)
     {
         if (waiting.OnlyIn == 0 || state.Log.Requests.ContainsKey(waiting.RequestId)
@@ -431,7 +489,8 @@ internal static class CommitMachine
         return sent;
     }
 
-    // The member that has been one for longest, as the base says; then the one with the lowest id.
+    // Chooses the coordinator: the node that has been a member the longest according to the base, with ties going to
+    // the lowest node ID.
     private static uint CoordinatorOf(ReplicaState state, ReplicaPhase.Working working)
     {
         var status = BaseState(state).Status;
@@ -443,19 +502,22 @@ internal static class CommitMachine
             .First();
     }
 
-    // An epoch names whole seconds, and whoever counts the same ones keeps their parts: a cluster that forms thousands
-    // of epochs in a bad night would fall behind by half an hour.
+    // Returns the offset of the cluster clock after an epoch starts. The start entry has only whole seconds, so a node
+    // whose clock is within a second of it keeps its own offset. Otherwise rounding errors would add up to half an hour
+    // over thousands of epochs.
     private static TimeSpan ClockAfter(Turn turn, ReplicaState state, CibChange.StartEpoch start)
     {
         var named = MiddleOf(start.At) - turn.Now;
         return state.Clock is { } clock && (clock - named).Duration() <= s_second ? clock : named;
     }
 
-    /// <summary>The likeliest moment of a second that somebody named.</summary>
+    /// <summary>Returns the middle of the given second, which is the best estimate of a time that was truncated to
+    /// whole seconds.</summary>
     public static TimeSpan MiddleOf(long second) => TimeSpan.FromSeconds(second) + (s_second / 2);
 
-    // The cluster's clock goes on where the epoch before had it; after a full stop it is this host's, and not behind
-    // what is written in the log. So a jump of a wall clock, or one that is wrong, expires nothing and fences nobody.
+    // Returns the cluster time for a new epoch. The clock continues from the previous epoch. After a full cluster
+    // restart it is this host's wall clock, but never earlier than the membership times in the log. A wrong or jumping
+    // wall clock therefore expires nothing and causes no fencing.
     private static long ClockOf(Turn turn, ReplicaState state)
     {
         if (state.Clock is { } clock)
@@ -469,7 +531,7 @@ internal static class CommitMachine
             nodes.SelectMany(node => (long[])[node.MemberSince, node.ProcessSince]).DefaultIfEmpty(0).Max());
     }
 
-    /// <summary>The state that the log has with its last entry, committed or not.</summary>
+    /// <summary>Returns the CIB with all log entries applied, including uncommitted ones.</summary>
     public static Cib BaseState(ReplicaState state) =>
         state.Log.Entries.Skip((int)(state.Log.CommitIndex - state.Log.SnapshotIndex)).Aggregate(
             state.Log.Cib,
@@ -477,6 +539,8 @@ internal static class CommitMachine
                 ? CibChanges.Apply(cib, change!).Cib
                 : cib);
 
+    /// <summary>Replaces the committed entries with a snapshot once there are enough of them and all are on the local
+    /// disk.</summary>
     private static ReplicaState Compact(Turn turn, ReplicaState state)
     {
         var log = state.Log;

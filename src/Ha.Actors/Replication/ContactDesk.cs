@@ -3,20 +3,24 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
 
-/// <summary>A majority last heard this node when it sent something at that moment, on the actors' clock.</summary>
+/// <summary>Reports the send time, on the actors' monotonic clock, of this node's latest heartbeat that a quorum has
+/// acknowledged.</summary>
 public sealed record LastHeard(TimeSpan At);
 
-/// <summary>Calls and answers of one replica: what <see cref="ContactMachine"/> decides, between its messages.</summary>
+/// <summary>Sends and acknowledges the quorum heartbeats of one replica, and holds the state for
+/// <see cref="ContactMachine"/>.</summary>
 internal sealed class ContactDesk
 {
-    /// <summary>Calls of several nodes get one answer, so long after the first.</summary>
+    /// <summary>The delay between receiving a heartbeat and acknowledging it, so that one message can acknowledge
+    /// several nodes.</summary>
     public static readonly TimeSpan AnswerDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly SortedDictionary<uint, long> _called = [];
     private ContactState _contact = ContactState.None;
     private IActorRef _asker = ActorRefs.Nobody;
 
-    /// <summary>What is to be sent beside the log's own messages; null for nothing.</summary>
+    /// <summary>Returns the direct message, heartbeat or acknowledgment to send for a request, or null if there is
+    /// nothing to send.</summary>
     public ClusterMessage? MessageOf(ReplicaState? replica, object asked, TimeSpan now, IActorRef asker) => asked switch
     {
         ReplicaMessage.Post post => replica?.Epoch is EpochState.Active
@@ -25,7 +29,7 @@ internal sealed class ContactDesk
         _ => Answer(replica),
     };
 
-    // Nobody answers where no epoch is.
+    // Returns the next heartbeat, or null outside an active epoch, where no member would acknowledge it.
     private ClusterMessage.Call? Ask(ReplicaState? replica, TimeSpan now, IActorRef asker)
     {
         _asker = asker;
@@ -39,8 +43,8 @@ internal sealed class ContactDesk
         return call;
     }
 
-    /// <summary>Somebody calls.</summary>
-    /// <returns>True where an answer is to be sent soon, and no other one is on its way.</returns>
+    /// <summary>Records a heartbeat from another member of the active epoch.</summary>
+    /// <returns>True if the caller must schedule an acknowledgment, because none is scheduled yet.</returns>
     public bool Called(ReplicaState? replica, uint sender, ClusterMessage.Call call)
     {
         if (replica?.Epoch is not EpochState.Active active || active.Number != call.Epoch
@@ -53,7 +57,7 @@ internal sealed class ContactDesk
         return _called.Count == 1;
     }
 
-    // To all who have called; nothing where this node has left their epoch meanwhile.
+    // Returns one acknowledgment for all recorded heartbeats, or null if this node is no longer in an active epoch.
     private ClusterMessage.Heard? Answer(ReplicaState? replica)
     {
         var calls = _called.Select(call => new HeardCall(call.Key, call.Value)).ToValueList();
@@ -62,7 +66,7 @@ internal sealed class ContactDesk
             ? new ClusterMessage.Heard(active.Number, calls) : null;
     }
 
-    /// <summary>Somebody answers.</summary>
+    /// <summary>Records an acknowledgment and reports the resulting time of the last quorum contact.</summary>
     public void Heard(ReplicaState? replica, uint sender, ClusterMessage.Heard heard)
     {
         if (replica?.Local is { } local)

@@ -2,31 +2,47 @@ using System.Collections.Immutable;
 
 namespace Ha.Actors.Replication;
 
-/// <summary>What a node has asked the others of its epoch, and who has answered.</summary>
-/// <param name="Epoch">The epoch.</param>
-/// <param name="Number">Of the last call.</param>
-/// <param name="Calls">When each was sent.</param>
-/// <param name="HeardAt">When the last call was sent that a node has answered.</param>
+/// <summary>The heartbeats that a node has sent in its epoch, and their acknowledgments.</summary>
+/// <param name="Epoch">The epoch of the heartbeats.</param>
+/// <param name="Number">The sequence number of the latest heartbeat. Invariant: it only increases, also across
+/// epochs.</param>
+/// <param name="Calls">The send time of each recent heartbeat, by sequence number. Invariant: all were sent in this
+/// epoch.</param>
+/// <param name="HeardAt">For each node, the send time of the latest heartbeat that it acknowledged. Invariant: within
+/// an epoch, a node's time never decreases.</param>
 public sealed record ContactState(
     long Epoch, long Number, ImmutableSortedDictionary<long, TimeSpan> Calls,
     ImmutableSortedDictionary<uint, TimeSpan> HeardAt)
 {
-    /// <summary>Nothing asked.</summary>
+    /// <summary>The state before the first heartbeat.</summary>
     public static ContactState None { get; } = new(
         0, 0, ImmutableSortedDictionary<long, TimeSpan>.Empty, ImmutableSortedDictionary<uint, TimeSpan>.Empty);
 }
 
-/// <summary>When did a majority last hear this node: pure. Whoever answers is in the same epoch at that moment, and
-/// promises no other one before it: so an epoch without this node begins later than what is known here.</summary>
+/// <summary>Computes when this node was last known to be in contact with a quorum. The watchdog is fed based on that
+/// time, much like a leader lease in Raft. Pure functions.</summary>
+/// <remarks>
+/// <para>A member acknowledges a heartbeat only while it is active in the sender's epoch, that is, before it promises a
+/// later one. Any later epoch needs a promise from a member of the acknowledging quorum. An epoch without this node
+/// therefore starts after the computed time, and its members can safely count this node's watchdog timeout from that
+/// start.</para>
+/// <para>The contact time is the time when the heartbeat was sent, not when the acknowledgment arrived. Otherwise a
+/// delayed acknowledgment would keep the watchdog fed after the other nodes had started their countdown.</para>
+/// <para>The quorum is the same as for a commit. The engine's quorum flag is not used, because it stays set on an
+/// isolated node for several seconds.</para>
+/// <para>Sequence numbers are not reused in a later epoch, so an old acknowledgment cannot match a new
+/// heartbeat.</para>
+/// </remarks>
 public static class ContactMachine
 {
-    // Answers that come later than that many calls say nothing worth knowing.
+    // The number of recent heartbeats to remember. An acknowledgment of an older one is too stale to be useful.
     private const int MostCalls = 64;
 
-    /// <summary>The next call.</summary>
+    /// <summary>Creates the next heartbeat and records its send time.</summary>
     public static (ContactState Next, ClusterMessage.Call Call) Ask(ContactState state, long epoch, TimeSpan now)
     {
-        // Numbers go on: an answer to a call of an earlier epoch answers none of this one.
+        // Sequence numbers continue across epochs, so an acknowledgment from an earlier epoch matches no heartbeat of
+        // this one.
         var number = state.Number + 1;
         var known = state.Epoch == epoch ? state : ContactState.None;
         return (
@@ -34,7 +50,7 @@ public static class ContactMachine
             new ClusterMessage.Call(epoch, number));
     }
 
-    /// <summary>A node says which calls it has heard.</summary>
+    /// <summary>Records the sender's acknowledgment of a heartbeat that this node sent in the current epoch.</summary>
     public static ContactState Heard(ContactState state, uint self, uint sender, ClusterMessage.Heard heard)
     {
         foreach (var call in heard.Calls)
@@ -49,9 +65,9 @@ public static class ContactMachine
         return state;
     }
 
-    /// <summary>When the last call was sent that enough nodes have answered: as many as must have a change on disk
-    /// before it counts.</summary>
-    /// <returns>Null where none was.</returns>
+    /// <summary>Returns the send time of the latest heartbeat that a commit quorum, including this node, has
+    /// acknowledged.</summary>
+    /// <returns>Null if there is no such heartbeat in the active epoch.</returns>
     public static TimeSpan? LastAt(ReplicaState replica, ContactState state)
     {
         if (replica is not { Phase: ReplicaPhase.Working { Start: not null } working, Local: { } local }

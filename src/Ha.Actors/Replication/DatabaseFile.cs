@@ -1,16 +1,16 @@
 namespace Ha.Actors.Replication;
 
-/// <summary>A SQLite file that root alone reads: configurations are in it, with the passwords that people wrote into
-/// them. Ha.History has this file, too.</summary>
+/// <summary>Restricts a SQLite file to its owner (root), because it holds configurations that may contain passwords.
+/// Ha.History compiles this source file too.</summary>
 internal static class DatabaseFile
 {
     private const UnixFileMode Own = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    /// <summary>What stands behind the names of the file and its companions.</summary>
+    /// <summary>The file name suffixes of a database and its WAL and shared-memory files.</summary>
     public static IReadOnlyList<string> Suffixes { get; } = ["", "-wal", "-shm"];
 
-    /// <summary>Makes the file where there is none, and takes it away from others. Its companions get its mode.
-    /// </summary>
+    /// <summary>Creates the database file if it is missing, and sets mode 0600 on it and on its WAL and shared-memory
+    /// files.</summary>
     public static void CloseToOthers(string path)
     {
         if (!File.Exists(path))

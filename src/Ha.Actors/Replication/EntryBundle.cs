@@ -1,22 +1,22 @@
 namespace Ha.Actors.Replication;
 
-/// <summary>Entries that leave the sequencer together: an operation's end waits for what the coordinator, on the same
-/// node, makes of it. Each member then writes and answers once, where the second write would wait for the first. To the
-/// protocol that is a slow link: nothing is left out, and nothing overtakes.</summary>
-/// <param name="send">Hands a message to the link, with whether an entry is right behind it.</param>
+/// <summary>Briefly delays outgoing entries on a leader that is also the coordinator, so that an operation result and
+/// the intents that follow from it are sent together. Each member then needs one disk write instead of two consecutive
+/// ones. No message is dropped or reordered, so the protocol sees only a slow link.</summary>
+/// <param name="send">Passes a message to the link. The flag is true if another entry follows immediately.</param>
 public sealed class EntryBundle(Action<ClusterMessage, bool> send)
 {
-    /// <summary>How long entries wait at most: beside a plan that takes longer, the first write costs nothing.
-    /// </summary>
+    /// <summary>The maximum time that entries are held back. If planning takes longer, the first disk write can run in
+    /// parallel at no cost.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(8);
 
     private readonly Queue<ClusterMessage> _held = new();
     private bool _isHolding;
 
-    /// <summary>Entries wait from now on.</summary>
+    /// <summary>Starts holding back entries until <see cref="Release"/> is called.</summary>
     public void Hold() => _isHolding = true;
 
-    /// <summary>The next message of the replica. Any other than an entry ends the waiting.</summary>
+    /// <summary>Sends or queues a message. Any message other than a log entry releases the queue.</summary>
     public void Send(ClusterMessage message)
     {
         _held.Enqueue(message);
@@ -26,7 +26,7 @@ public sealed class EntryBundle(Action<ClusterMessage, bool> send)
         }
     }
 
-    /// <summary>Sends what waits.</summary>
+    /// <summary>Sends all queued messages and stops holding entries back.</summary>
     public void Release()
     {
         _isHolding = false;

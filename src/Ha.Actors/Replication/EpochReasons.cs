@@ -2,11 +2,11 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
 
-/// <summary>Why there is no epoch, as a sentence with the next step: whoever reads it has a service that is down.
-/// </summary>
+/// <summary>Builds the status messages that explain why no epoch is active. They include the next step, because the
+/// reader is usually dealing with an outage.</summary>
 internal static class EpochReasons
 {
-    /// <summary>What the engine's lack of quorum comes from.</summary>
+    /// <summary>Explains why the engine has no quorum.</summary>
     public static string WithoutQuorum(ReplicaState state)
     {
         var missing = VoteChecks.Missing(state, state.Members.Select(member => member.NodeId), []);
@@ -15,15 +15,15 @@ internal static class EpochReasons
             : "no quorum";
     }
 
-    /// <summary>What two nodes without the engine's rule for two have before them.</summary>
+    /// <summary>The advice for a two-node cluster whose corosync.conf lacks <c>two_node: 1</c>.</summary>
     public static string OneOfTwo =>
         "corosync.conf has two nodes and no two_node: 1 in its quorum section, so one of them alone may do nothing; "
         + "write it on both hosts, and run corosync-cfgtool -R";
 
-    /// <summary>The engine has quorum, and those that are here do not have the votes.</summary>
-    /// <param name="state">The replica.</param>
-    /// <param name="answered">Who is here.</param>
-    /// <param name="basis">Who is known to be harmless.</param>
+    /// <summary>Explains why the members have too few votes although the engine reports quorum.</summary>
+    /// <param name="state">The replica's state.</param>
+    /// <param name="answered">The members that sent a status and can write their log.</param>
+    /// <param name="basis">The nodes that were fenced or shut down cleanly.</param>
     public static string WithoutVotes(ReplicaState state, IReadOnlyCollection<uint> answered, ValueList<string> basis)
     {
         var missing = VoteChecks.Missing(state, answered, basis);
@@ -31,7 +31,7 @@ internal static class EpochReasons
         var votes = VoteChecks.Votes(state, answered);
         if (missing.IsEmpty || !VoteChecks.IsHalf(state, votes))
         {
-            // Those that are harmless have votes, too.
+            // Fenced nodes still count toward the total, so name them if no other node is missing.
             var away = missing.IsEmpty ? string.Join(", ", VoteChecks.Missing(state, answered, [])) : names;
             var total = VoteChecks.Voters(state).Values.Sum();
             return $"{votes} of {total} votes {(votes == 1 ? "is" : "are")} here, and an epoch needs {VoteChecks.Quorum(state)}, "
@@ -43,7 +43,7 @@ internal static class EpochReasons
             + $"{(state.WasActive ? "fencing comes first" : "start ha there")}; or, if surely off: {confirm}";
     }
 
-    /// <summary>The others have a name for this host that is not its own.</summary>
+    /// <summary>Explains that the other hosts use a different node name for this host than it does itself.</summary>
     public static string OtherName(string self, string theirs) =>
         $"the other hosts know this one as '{theirs}', and its own name is '{self}': corosync.conf must say name: {self} for it on "
         + "all hosts; then run corosync-cfgtool -R, and restart ha on those that go on without it";

@@ -5,16 +5,43 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
 
-/// <summary>Forming an epoch: everyone says what it has, one proposes, all promise, the promises are closed, and the
-/// best of
-/// the promised logs is the base. No timer runs on the way when all answer.</summary>
+/// <summary>Forms a new epoch, which corresponds to leader election in Raft. All members exchange their status, one
+/// proposes an epoch, the participants promise it, and the proposer closes the set of promises and becomes the leader.
+/// If every member responds, no step waits for a timer.</summary>
+/// <remarks>
+/// <para>A node promises only an epoch higher than any that it promised before, and writes the promise to disk before
+/// sending it (Raft's currentTerm and votedFor). Otherwise a node could vote twice for one epoch after a crash.</para>
+/// <para>A node that promises leaves its old epoch at once and flushes its log first. Otherwise the old epoch could
+/// commit an entry that is missing from the reported log, and so from the new base.</para>
+/// <para>A promise names its proposer. Two nodes can propose the same epoch if one missed the other's proposal, and
+/// both could otherwise count the same promises and become leader.</para>
+/// <para>The proposer's <c>Close</c> message lists the promises that count, and every member checks their votes again.
+/// The engine may skip a message on some nodes, so members that used the promises they happened to receive would choose
+/// different bases.</para>
+/// <para>An epoch needs a majority of the votes, or exactly half if all other voters are in the fence basis, that is,
+/// fenced or shut down cleanly; see <see cref="VoteChecks"/>. With half of the votes, a node that has been active
+/// requests the missing fencing. A node that has just booted does not, because its peer may be running the
+/// resources.</para>
+/// <para>The fence basis is taken only from nodes with the latest log epoch. A node that missed an epoch may remember a
+/// fencing after which the target rejoined, and the target's resources would then be started twice.</para>
+/// <para>A status counts for one formation only. With stale statuses, epochs would form again and again without a
+/// member that is present.</para>
+/// <para>A node decides nothing until its own status has been delivered back to it. Otherwise it would count itself as
+/// missing and request its own fencing.</para>
+/// <para>A member that is silent or cannot write its log gets time to restart before its fencing is requested. After a
+/// full cluster restart, formation waits for slow nodes for the same reason.</para>
+/// <para>Voters propose in order of node ID, one status timeout apart, instead of using Raft's randomized timeouts.
+/// After three refused retries, a proposer restarts the status exchange. Otherwise two proposers that missed each
+/// other's status would outbid each other indefinitely.</para>
+/// </remarks>
 internal static class FormationMachine
 {
     private const int MostTries = 3;
 
-    /// <summary>A new view: say what this node has, and wait for the others.</summary>
-    /// <remarks>What was said before an epoch was formed in this view says nothing about now: each word counts for one
-    /// forming.</remarks>
+    /// <summary>Starts a formation: leaves the current epoch, sends this node's status and waits for the statuses of
+    /// the other members.</summary>
+    /// <remarks>Each status counts for one formation only. A status that was used for an earlier epoch in the same view
+    /// is out of date.</remarks>
     public static ReplicaState Gather(Turn turn, ReplicaState state, LinkView view)
     {
         turn.Send(StatusOf(turn, state, view, isQuestion: true));
@@ -32,9 +59,11 @@ internal static class FormationMachine
         };
     }
 
+    /// <summary>Records a member's status. During the status exchange this may lead to a proposal; later it is a
+    /// request for a new epoch.</summary>
     public static ReplicaState OnStatus(Turn turn, ReplicaState before, uint sender, ClusterMessage.Status message)
     {
-        // Who has just started takes the cluster's clock from those that have it.
+        // A node that has just started takes the cluster clock from the first peer that has it.
         if (before.Clock is null && message.Seconds > 0)
         {
             before = before with { Clock = CommitMachine.MiddleOf(message.Seconds) - turn.Now };
@@ -48,7 +77,8 @@ internal static class FormationMachine
 
         if (message.View != view.Key)
         {
-            // Somebody is ahead of this node's engine, or behind: it counts when the views agree.
+            // The sender's engine is ahead of or behind the local one. The status is kept and counts if this node
+            // reaches the same view.
             return state;
         }
 
@@ -63,7 +93,8 @@ internal static class FormationMachine
 
         if (state.Phase is not ReplicaPhase.Gathering gathering)
         {
-            // A member that is not with us (it was late, or started again): form anew, with it.
+            // The sender needs a new epoch (it was late, restarted or missed an entry), unless it is part of the
+            // formation in progress.
             return IsPart(state.Phase, sender) ? state : OnWish(turn, state, view, sender, message);
         }
 
@@ -79,11 +110,14 @@ internal static class FormationMachine
         return Decide(turn, next);
     }
 
+    /// <summary>Records that a node is confirmed to run no resources, and retries the formation with that node in the
+    /// fence basis.</summary>
     public static ReplicaState OnFenceBasis(Turn turn, ReplicaState state, string node)
     {
         if (node == turn.Config.Self)
         {
-            // Who cannot write and has stopped everything tells the others: they need not wait for it, nor fence it.
+            // A node that cannot write its log and has stopped all resources reports that in its status. Its peers then
+            // need not wait for it or fence it.
             return state.Disk != DiskState.Failed || state.HasStoppedAll ? state : state with
             {
                 HasStoppedAll = true,
@@ -103,6 +137,8 @@ internal static class FormationMachine
         return next.Phase is ReplicaPhase.Gathering gathering ? Gather(turn, next, gathering.View) : next;
     }
 
+    /// <summary>Promises the proposed epoch, or refuses it if this node has already promised the same or a higher
+    /// one.</summary>
     public static ReplicaState OnProposal(Turn turn, ReplicaState state, uint sender, ClusterMessage.Propose message)
     {
         if (state.Phase.CurrentView is not { IsQuorate: true } view || message.View != view.Key
@@ -118,7 +154,8 @@ internal static class FormationMachine
             return state;
         }
 
-        // A proposal may rest on words that were said before an epoch in which the fenced node was back.
+        // Ignore a fence basis that is older than this node's log: the fenced node may have rejoined in the later
+        // epoch.
         if (!message.FenceBasis.IsEmpty && message.BasisEpoch < meta.LogEpoch)
         {
             return state;
@@ -129,12 +166,15 @@ internal static class FormationMachine
             return state;
         }
 
+        // At most one promise per epoch. This is what limits an epoch to one leader.
         if (message.Epoch <= meta.Promised)
         {
             turn.Send(new ClusterMessage.Refuse(view.Key, message.Epoch, meta.Promised));
             return state;
         }
 
+        // Writes are ordered, so every entry that the promise reports reaches the disk before the promise does. The
+        // promise is sent only from OnPromiseSaved.
         var flushed = CommitMachine.Flush(turn, state);
         var promised = flushed.Log.Meta with { Promised = message.Epoch, ClusterId = message.ClusterId };
         turn.Write(new StoreWrite.SavePromise(promised, view.Key));
@@ -152,6 +192,8 @@ internal static class FormationMachine
         };
     }
 
+    /// <summary>Sends the promise once it is on disk, unless the node has moved to another view or epoch
+    /// meanwhile.</summary>
     public static ReplicaState OnPromiseSaved(Turn turn, ReplicaState state, StoreWrite.SavePromise saved)
     {
         if (state.Phase is ReplicaPhase.Promising promising && promising.View.Key == saved.View
@@ -164,6 +206,8 @@ internal static class FormationMachine
         return state;
     }
 
+    /// <summary>Records a promise made to this node's proposer. The proposer closes the set once all participants have
+    /// promised.</summary>
     public static ReplicaState OnPromise(Turn turn, ReplicaState state, uint sender, ClusterMessage.Promise message)
     {
         if (state.Phase is not ReplicaPhase.Promising promising || !Matches(promising, message.View, message.Epoch)
@@ -181,6 +225,7 @@ internal static class FormationMachine
         return state with { Phase = next };
     }
 
+    /// <summary>On the proposer, retries with a higher epoch after a refusal.</summary>
     public static ReplicaState OnRefusal(Turn turn, ReplicaState state, ClusterMessage.Refuse message)
     {
         if (state.Phase is ReplicaPhase.Promising promising && Matches(promising, message.View, message.Epoch)
@@ -188,11 +233,12 @@ internal static class FormationMachine
         {
             if (promising.Tries >= MostTries)
             {
-                // Somebody proposes as often, and neither has heard of the other: both must say anew what they have.
+                // Another node keeps proposing too, and neither has the other's status. Restart the status exchange.
                 return Gather(turn, state, promising.View);
             }
 
-            // Several refuse at once: one higher proposal answers them all.
+            // Several nodes may refuse at once. Remember the higher epoch, so that one new proposal answers all of
+            // them.
             turn.Send(new ClusterMessage.Propose(
                 promising.View.Key, message.Promised + 1, state.Log.Meta.ClusterId, promising.Participants,
                 promising.Learners, promising.FenceBasis, promising.BasisEpoch));
@@ -202,12 +248,13 @@ internal static class FormationMachine
         return state;
     }
 
+    /// <summary>Validates the proposer's final list of promises and starts adopting the base.</summary>
     public static ReplicaState OnClose(Turn turn, ReplicaState state, uint sender, ClusterMessage.Close message)
     {
         if (state.Phase is ReplicaPhase.Working { View: var view, Epoch: var epoch } && view.Key == message.View
             && message.Epoch > epoch)
         {
-            // The others have gone on, and did not hear of this node: what it is a member of is over.
+            // The other members formed a later epoch without this node, so its current epoch is over.
             turn.Note(LogLevel.InfoLevel, $"epoch {message.Epoch} follows without this node; it wants to be in the next one");
             return Gather(turn, state, view);
         }
@@ -218,6 +265,8 @@ internal static class FormationMachine
             return state;
         }
 
+        // The listed promise must come from this incarnation and describe the current log, because the base and the
+        // transfer are computed from it.
         if (!message.Promises.Any(promise => promise.Node == state.Local!.Value.NodeId
             && promise.Incarnation == turn.Config.Incarnation && promise.Log.Hash == state.Log.LastHash.Hex))
         {
@@ -241,6 +290,8 @@ internal static class FormationMachine
         return AdoptionMachine.Begin(turn, state, promising);
     }
 
+    /// <summary>Handles the timeouts of a formation: resends the status, closes without slow participants, or starts
+    /// over.</summary>
     public static ReplicaState OnTime(Turn turn, ReplicaState state)
     {
         switch (state.Phase)
@@ -269,14 +320,15 @@ internal static class FormationMachine
         }
     }
 
-    // Everyone who can be waited for has spoken, or the wait is over: propose, if it is this node's turn.
+    // Proposes an epoch once all expected statuses have arrived or the wait has timed out, the votes suffice, and it is
+    // this node's turn. Without enough votes, requests fencing where that would help.
     private static ReplicaState Decide(Turn turn, ReplicaState state)
     {
         if (state.Phase is not ReplicaPhase.Gathering gathering || state.Disk == DiskState.Failed
             || state.Local is not { } local
             || !gathering.Statuses.ContainsKey(local.NodeId))
         {
-            return state; // Who does not hear itself is not to judge who is missing.
+            return state; // Without its own status, this node would count itself as missing.
         }
 
         var waited = turn.Now - gathering.Since;
@@ -289,9 +341,8 @@ internal static class FormationMachine
             return state;
         }
 
-        // A node that missed an epoch may remember a fencing after which the fenced node came back: only those count
-        // that
-        // have the latest base.
+        // Use only the fence basis of nodes with the latest log epoch. A node that missed an epoch may remember a
+        // fencing after which the target rejoined.
         var latest = gathering.Statuses.Values.Select(status => status.Log.Epoch).Append(state.Log.Meta.LogEpoch).Max();
         var basis = gathering.Statuses.Values.Where(status => status.Log.Epoch == latest)
             .SelectMany(status => status.FenceBasis)
@@ -311,6 +362,8 @@ internal static class FormationMachine
 
         state = Blocked(state, gathering, "");
         gathering = (ReplicaPhase.Gathering)state.Phase;
+        // After a full cluster restart, wait for nodes that are still booting. An epoch without them would have them
+        // fenced.
         var isCold = !gathering.Statuses.Values.Any(status => status.WasActive);
         var isWhole = VoteChecks.Missing(state, answered, basis).IsEmpty;
         var coldTimeout = ColdTimeoutOf(turn, state);
@@ -319,6 +372,8 @@ internal static class FormationMachine
             return state;
         }
 
+        // Stagger the proposals: the voter with the lowest ID goes first, and each other voter one status timeout
+        // later.
         var rank = voters.Count(node => node < state.Local!.Value.NodeId);
         var turnAt = (isCold && !isWhole ? coldTimeout : isComplete ? TimeSpan.Zero
             : turn.Config.StatusTimeout)
@@ -329,7 +384,8 @@ internal static class FormationMachine
             : Propose(turn, state, gathering, answered, learners, basis);
     }
 
-    // Whose hosts boot at very different speeds says so with dc-deadtime, before the slow ones are fenced.
+    // Returns how long the first epoch after a full cluster restart waits for missing nodes. Administrators raise
+    // dc-deadtime so that hosts that boot slowly are not fenced.
     private static TimeSpan ColdTimeoutOf(Turn turn, ReplicaState state) =>
         state.Log.Cib.Configuration.Property("dc-deadtime") is { } text
         && HoconUnits.TryDuration(text, "s", out var time).Length == 0
@@ -355,10 +411,13 @@ internal static class FormationMachine
         return state with { Phase = gathering with { ProposedAt = turn.Now } };
     }
 
+    /// <summary>Records why no epoch can form, and requests fencing of the missing voters if that would let the present
+    /// ones proceed.</summary>
     private static ReplicaState AskForFencing(
         Turn turn, ReplicaState state, ReplicaPhase.Gathering gathering, List<uint> answered, ValueList<string> basis)
     {
-        // Who is in the view and does not answer, or cannot write, is not lost: it gets the time of a restart.
+        // A node that is in the view but is silent or cannot write, or whose host is up without a daemon, may be
+        // restarting. Give it time before fencing it.
         var waited = turn.Now - state.InactiveSince;
         bool IsComing(string name) =>
             (waited < turn.Config.SilentMemberTimeout
@@ -370,6 +429,8 @@ internal static class FormationMachine
         var missing = VoteChecks.Missing(state, answered, basis)
             .Where(name => name != turn.Config.Self && !IsComing(name))
             .ToValueList();
+        // Never fence from a minority, or from a daemon that has not been in an epoch: the missing nodes may be the
+        // working cluster.
         if (!state.WasActive || missing.IsEmpty || missing == gathering.AskedForFencing
             || !VoteChecks.IsHalf(state, VoteChecks.Votes(state, answered)))
         {
@@ -389,8 +450,9 @@ internal static class FormationMachine
     private static ReplicaState Blocked(ReplicaState state, ReplicaPhase.Gathering gathering, string obstacle) =>
         gathering.Obstacle == obstacle ? state : state with { Phase = gathering with { Obstacle = obstacle } };
 
-    // A member that wants a new epoch again and again does not fit into any: it waits, longer than the others work, and
-    // says so itself now and then. Somebody who has missed something needs a few at most.
+    // Starts a new formation at a member's request, with a rate limit per member. A member that missed something needs
+    // only a few new epochs. One that keeps asking fits into none and would keep the others from working, so it is
+    // ignored for a while and retries later.
     private static ReplicaState OnWish(
         Turn turn, ReplicaState state, LinkView view, uint sender, ClusterMessage.Status message)
     {
@@ -435,7 +497,8 @@ internal static class FormationMachine
         isQuestion,
         state.Clock is { } clock ? (long)(clock + turn.Now).TotalSeconds : 0);
 
-    // A node that promised its first epoch, and never came to be in it, belongs to no cluster yet.
+    // Returns true if the sender belongs to a different cluster. A node that has never adopted an epoch's base belongs
+    // to no cluster yet, even if it has promised one.
     private static bool IsStranger(ReplicaState state, ClusterMessage.Status message) =>
         state.Log.Meta.LogEpoch > 0 && message.Log.Epoch > 0
         && message.ClusterId != state.Log.Meta.ClusterId;
@@ -452,7 +515,8 @@ internal static class FormationMachine
         || VoteChecks.IsEveryone(state, [.. promising.Promises.Keys], promising.Promises.Any(promise =>
             promise.Value.Log.Epoch > 0 && !promising.Learners.Contains(promise.Key)));
 
-    // A learner may have forgotten what it promised: its promise alone proves nothing about epochs before.
+    // Returns the nodes whose promises count as votes. A learner may have lost earlier promises and entries, so its
+    // promise proves nothing about earlier epochs.
     private static List<uint> Counting(ReplicaPhase.Promising promising) =>
         [.. promising.Promises.Keys.Where(node => !promising.Learners.Contains(node))];
 

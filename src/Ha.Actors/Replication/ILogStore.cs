@@ -2,17 +2,17 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
 
-/// <summary>One entry of the log, with its place in the chain.</summary>
-/// <param name="Index">From 1 on, without gaps.</param>
-/// <param name="Epoch">Epoch in which it was proposed.</param>
-/// <param name="RequestId">What its sender called it.</param>
-/// <param name="Principal">Who asked for it.</param>
-/// <param name="Change">The change, in canonical bytes.</param>
-/// <param name="Hash">SHA-256 over the previous hash, epoch, index, request id, principal and change.</param>
+/// <summary>One entry of the replicated log.</summary>
+/// <param name="Index">The log index. Indexes start at 1 and have no gaps.</param>
+/// <param name="Epoch">The epoch in which the leader assigned the index.</param>
+/// <param name="RequestId">The client's unique ID for the request.</param>
+/// <param name="Principal">The user or node that requested the change.</param>
+/// <param name="Change">The change in its canonical encoding.</param>
+/// <param name="Hash">The SHA-256 of the previous hash, index, epoch, request ID, principal and change.</param>
 public sealed record LogEntry(
     long Index, long Epoch, string RequestId, string Principal, ReadOnlyMemory<byte> Change, LogHash Hash)
 {
-    // Made from the bytes when it is asked for, and once: an entry is read when it comes and when it is committed.
+    // Caches the decoded change, which is needed both when the entry is appended and when it is committed.
     private CibChange? _read;
 
     private LogEntry(LogEntry other)
@@ -21,8 +21,8 @@ public sealed record LogEntry(
             (other.Index, other.Epoch, other.RequestId, other.Principal, other.Change, other.Hash);
     }
 
-    /// <summary>What the bytes say.</summary>
-    /// <returns>False, with the reason in <paramref name="error"/>, where they cannot be read.</returns>
+    /// <summary>Decodes the entry's change.</summary>
+    /// <returns>False, with the reason in <paramref name="error"/>, if it cannot be decoded.</returns>
     public bool TryRead(out CibChange? change, out string error)
     {
         error = "";
@@ -44,75 +44,75 @@ public sealed record LogEntry(
     public override int GetHashCode() => HashCode.Combine(Index, Hash);
 }
 
-/// <summary>Place in the hash chain: 32 bytes as 64 hex digits.</summary>
+/// <summary>A SHA-256 hash in the log's hash chain, as 64 hex digits. It identifies an entry and all entries before
+/// it.</summary>
 public readonly record struct LogHash(string Hex)
 {
-    /// <summary>Before the first entry.</summary>
+    /// <summary>The hash that precedes the first entry.</summary>
     public static LogHash Zero { get; } = new(new string('0', 64));
 
     /// <inheritdoc/>
     public override string ToString() => Hex;
 }
 
-/// <summary>What a node promised and knows, beside its entries. All of it survives a crash.</summary>
-/// <param name="ClusterId">Random, made with the first epoch; empty before.</param>
-/// <param name="Promised">No epoch below this one is joined any more.</param>
-/// <param name="LogEpoch">Epoch whose base was adopted last.</param>
-/// <param name="Commit">Index up to which entries were known to be committed.</param>
-/// <param name="FenceBasis">Nodes confirmed harmless since the last epoch.</param>
+/// <summary>The state that a replica persists in addition to its entries, like Raft's hard state.</summary>
+/// <param name="ClusterId">A random ID created with the cluster's first epoch; empty before that.</param>
+/// <param name="Promised">The highest epoch promised. The node never joins a lower one. Invariant: the value on disk
+/// never decreases unless the log is lost.</param>
+/// <param name="LogEpoch">The last epoch whose base was adopted. Invariant: it is at most the promised epoch.</param>
+/// <param name="Commit">The commit index at the time of the write. It may lag behind the real commit index.</param>
+/// <param name="FenceBasis">The nodes that were fenced, confirmed off or shut down cleanly, and have not joined an
+/// epoch since.</param>
 public sealed record LogMeta(
     string ClusterId, long Promised, long LogEpoch, long Commit, ValueList<string> FenceBasis)
 {
-    /// <summary>A node that has never been in an epoch.</summary>
+    /// <summary>The metadata of a node that has never promised an epoch.</summary>
     public static LogMeta Empty { get; } = new("", 0, 0, 0, []);
 }
 
-/// <summary>The whole state at one index.</summary>
+/// <summary>The complete replicated state at one log index.</summary>
 public sealed record LogSnapshot(long Index, long Epoch, LogHash Hash, ReadOnlyMemory<byte> State);
 
-/// <summary>What was found on disk.</summary>
+/// <summary>The result of opening the log on disk.</summary>
 public abstract record LogOpening
 {
     private LogOpening()
     {
     }
 
-    /// <summary>All in order.</summary>
+    /// <summary>The log was read and passed its integrity checks.</summary>
     public sealed record Opened(LogMeta Meta, LogSnapshot? Snapshot, IReadOnlyList<LogEntry> Entries) : LogOpening;
 
-    /// <summary>Damaged, and set aside; the store is empty and can be written. The node must not vote until it has
-    /// taken a
-    /// peer's log.</summary>
-    /// <param name="Reason">What is wrong, with the first bad index.</param>
+    /// <summary>The log was damaged and has been moved aside; the store is empty and writable. The node must not vote
+    /// until it has adopted a peer's log.</summary>
+    /// <param name="Reason">A description of the damage, with the first bad index if known.</param>
     public sealed record Damaged(string Reason) : LogOpening;
 
-    /// <summary>It cannot be read or written now (permission, no space, I/O error). Open again later.</summary>
+    /// <summary>The log cannot be read or written at the moment (permissions, full disk, I/O error). The caller should
+    /// retry later.</summary>
     public sealed record Unusable(string Reason) : LogOpening;
 }
 
-/// <summary>The durable log of one node. Each write is on disk when its task is done; an exception means that it may
-/// not
-/// be, and that this node must give up its vote.</summary>
+/// <summary>The durable log of one node. A write is on disk when its task completes. After an exception the write may
+/// or may not be on disk, and the node must stop voting.</summary>
 public interface ILogStore
 {
-    /// <summary>Reads what is there, and checks it. Also after a write that failed: nothing that was open before is
-    /// used
-    /// again.</summary>
+    /// <summary>Reads and verifies the log. Call it again after a failed write; the store then reuses nothing from the
+    /// earlier open.</summary>
     Task<LogOpening> Open(CancellationToken cancel);
 
-    /// <summary>Entries are added at the end and meta is replaced, in one transaction.</summary>
+    /// <summary>Appends entries and replaces the metadata in one transaction.</summary>
     Task Append(IReadOnlyList<LogEntry> entries, LogMeta meta, CancellationToken cancel);
 
-    /// <summary>Meta is replaced.</summary>
+    /// <summary>Replaces the metadata.</summary>
     Task SaveMeta(LogMeta meta, CancellationToken cancel);
 
-    /// <summary>Own entries beyond <paramref name="keepThrough"/> are set aside, others take their place (after a
-    /// snapshot
-    /// where one is given), and meta is replaced: one transaction.</summary>
+    /// <summary>In one transaction, moves aside the entries after <paramref name="keepThrough"/>, installs the snapshot
+    /// if there is one, appends the given entries and replaces the metadata.</summary>
     Task Adopt(
         long keepThrough, LogSnapshot? snapshot, IReadOnlyList<LogEntry> entries, LogMeta meta,
             CancellationToken cancel);
 
-    /// <summary>A snapshot takes the place of all entries up to its index.</summary>
+    /// <summary>Replaces all entries up to the snapshot's index with the snapshot.</summary>
     Task Compact(LogSnapshot snapshot, CancellationToken cancel);
 }

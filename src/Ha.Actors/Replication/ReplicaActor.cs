@@ -6,12 +6,27 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
 
-/// <summary>Carries out what <see cref="ReplicaMachine"/> decides: link, disk, timers, answers. Nothing past this actor
-/// sees bytes.</summary>
+/// <summary>Runs <see cref="ReplicaMachine"/> and performs its effects: network sends, disk writes, timers and replies.
+/// Other actors see only decoded changes and the CIB, never protocol messages.</summary>
+/// <remarks>
+/// <para>Disk writes run one at a time, in the order in which the state machine issued them. A promise or
+/// acknowledgment relies on all earlier writes being durable.</para>
+/// <para>After a failed write, all queued writes are dropped and nothing is written until the log has been reopened and
+/// verified. The contents of a file are unknown after a failed fsync.</para>
+/// <para>Only one reopen runs at a time. A second one could return older disk contents and undo a promise made after
+/// the first.</para>
+/// <para>The link is started only after the first attempt to read the log, so the node never votes without its earlier
+/// promises.</para>
+/// <para>Subscribers receive every committed change in log order, except changes that a snapshot replaces. They are
+/// notified before the client gets its answer, so the client can read its own change.</para>
+/// <para>The actor regularly sends an echo through the engine and leaves the epoch if its own messages stop coming
+/// back. A hung corosync reports no error, and the node would otherwise consider itself active indefinitely.</para>
+/// <para>Malformed messages are dropped and counted. They never change the state.</para>
+/// </remarks>
 public sealed partial class ReplicaActor(NodeHands hands) : UntypedActor, IWithTimers
 {
-    /// <summary>How many of its own messages a node has under way at most: few enough that a transfer does not hold up
-    /// the messages of others.</summary>
+    /// <summary>The maximum number of this node's message parts that are sent but not yet delivered back. The limit
+    /// keeps a large transfer from delaying other nodes' messages.</summary>
     private const int SendWindow = 32;
 
     private static readonly TimeSpan s_reopenInterval = TimeSpan.FromSeconds(5);
@@ -20,26 +35,38 @@ public sealed partial class ReplicaActor(NodeHands hands) : UntypedActor, IWithT
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly PartCollector _parts = new();
     private readonly ContactDesk _contacts = new();
+    /// <summary>Writes that have not started yet, in the order of issue. They are dropped after a failed
+    /// write.</summary>
     private readonly Queue<StoreWrite> _writes = new();
     private readonly Queue<byte[]> _unsent = new();
+    /// <summary>The clients that wait for each request ID. Invariant: each gets at most one answer.</summary>
     private readonly Dictionary<string, List<(IActorRef Asker, ReplicaMessage.Propose Asked)>> _askers =
         new(StringComparer.Ordinal);
     private readonly List<IActorRef> _subscribers = [];
     private readonly List<IActorRef> _foreseers = [];
+    /// <summary>Null until the first attempt to open the log has finished.</summary>
     private ReplicaState? _state;
     private TimeSpan _tickAt;
+    /// <summary>Invariant: at most one write is in progress.</summary>
     private bool _isWriting;
+    /// <summary>True from a storage failure until the log has been reopened. Invariant: no write starts while this is
+    /// true.</summary>
     private bool _isReopening;
     private bool _isRetrying;
+    /// <summary>The time since which the engine has been refusing sends; null if it accepted the last one.</summary>
     private TimeSpan? _refusedSince;
     private bool _wasBad;
     private uint _messageNumber;
+    /// <summary>The number of parts sent and not yet delivered back. Invariant: it is between 0 and
+    /// <see cref="SendWindow"/>.</summary>
     private int _underWay;
     private long _echo;
     private TimeSpan _echoedAt;
+    /// <summary>The time when the engine last delivered one of this node's own messages or reported a membership
+    /// change.</summary>
     private TimeSpan _heardAt;
 
-    /// <summary>How many messages of strangers were dropped.</summary>
+    /// <summary>The number of received messages that were dropped as malformed.</summary>
     public long DroppedMessages { get; private set; }
 
     /// <inheritdoc/>
@@ -167,7 +194,8 @@ public sealed partial class ReplicaActor(NodeHands hands) : UntypedActor, IWithT
         Timers.After("tick", new Internal.Tick(), delay);
     }
 
-    // Nobody has to look often while nothing is unfinished.
+    // Switches to the short tick interval while a formation or proposal is pending. An idle replica ticks only at the
+    // echo interval.
     private void TickSoon()
     {
         if (Timers.IsTimerActive("tick") && _tickAt > Context.Now + ReplicaMachine.TickInterval
@@ -177,8 +205,8 @@ public sealed partial class ReplicaActor(NodeHands hands) : UntypedActor, IWithT
         }
     }
 
-    // One opening at a time: a second one would bring back what the disk had before the first one's promises. Nothing
-    // is written meanwhile, so what an opening finds is what there is when it is taken up.
+    // Schedules a reopen unless one is pending. A second, overlapping reopen could return disk contents from before a
+    // promise made after the first. No writes run meanwhile, so the result is still current when it is processed.
     private void ReopenSoon()
     {
         _writes.Clear();
@@ -216,7 +244,8 @@ public sealed partial class ReplicaActor(NodeHands hands) : UntypedActor, IWithT
             _parts.Keep(changed.Members);
         }
 
-        // What was under way when the membership broke may never come back: it is not waited for.
+        // Messages that were in flight during a membership change may never be delivered back, so reset the send
+        // window.
         if (happened is LinkEvent.MembersChanged or LinkEvent.RingChanged or LinkEvent.Lost or LinkEvent.Connected)
         {
             _underWay = 0;

@@ -4,100 +4,101 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
 
-/// <summary>What can happen to a replica.</summary>
+/// <summary>An input to <see cref="ReplicaMachine"/>.</summary>
 public abstract record ReplicaInput
 {
     private ReplicaInput()
     {
     }
 
-    /// <summary>The engine said something; messages come as <see cref="Received"/>.</summary>
+    /// <summary>A connection, membership or quorum event from the engine. Messages arrive as <see cref="Received"/>
+    /// instead.</summary>
     public sealed record Engine(LinkEvent Event) : ReplicaInput;
 
-    /// <summary>A message of a replica, one's own among them. An entry that is followed is written with the next one,
-    /// or when time has passed.</summary>
+    /// <summary>A message from a replica, possibly this one. If <c>IsFollowed</c> is true, the entry is written
+    /// together with the next one, or at the next tick.</summary>
     public sealed record Received(LinkMember Sender, ClusterMessage Message, bool IsFollowed = false) : ReplicaInput;
 
-    /// <summary>Somebody on this node wants a change.</summary>
+    /// <summary>A local client proposes a change.</summary>
     public sealed record Propose(
         string RequestId, string Principal, ReadOnlyMemory<byte> Change, TimeSpan DeadlineAt) : ReplicaInput
     {
-        /// <summary>The epoch in which it may get a place in the log; 0 for any.</summary>
+        /// <summary>The only epoch in which the change may be appended; 0 for any epoch.</summary>
         public long OnlyIn { get; init; }
     }
 
-    /// <summary>A write is on disk.</summary>
+    /// <summary>A write has reached the disk.</summary>
     public sealed record Stored(StoreWrite Write) : ReplicaInput;
 
-    /// <summary>A write failed: the disk is not to be trusted.</summary>
+    /// <summary>A write failed, so the contents of the disk are unknown.</summary>
     public sealed record StoreFailed(string Reason) : ReplicaInput;
 
-    /// <summary>After a failure the disk can be written again; this is what is on it.</summary>
-    /// <param name="Log">The log.</param>
-    /// <param name="Damage">What is wrong with it; empty for nothing. The log is empty then.</param>
+    /// <summary>The log was reopened after a storage failure and is writable again.</summary>
+    /// <param name="Log">The log as read from disk; empty if it was damaged.</param>
+    /// <param name="Damage">A description of the damage; empty if there is none.</param>
     public sealed record Reopened(ReplicaLog Log, string Damage) : ReplicaInput;
 
-    /// <summary>The engine stopped to give this node its own messages back, or does so again.</summary>
+    /// <summary>The engine stopped or resumed delivering this node's own messages back to it.</summary>
     public sealed record Silence(bool IsSilent) : ReplicaInput;
 
-    /// <summary>A node is confirmed harmless.</summary>
+    /// <summary>A node is confirmed to run no resources.</summary>
     public sealed record FenceBasisConfirmed(string Node) : ReplicaInput;
 
-    /// <summary>Time went by.</summary>
+    /// <summary>A timer tick, on which timeouts and deadlines are checked.</summary>
     public sealed record TimePassed : ReplicaInput;
 }
 
-/// <summary>What a replica wants written.</summary>
+/// <summary>A disk write that the replica requests.</summary>
 public abstract record StoreWrite
 {
     private StoreWrite()
     {
     }
 
-    /// <summary>A promise.</summary>
+    /// <summary>Saves the metadata with a new promise. The promise is sent when the write completes.</summary>
     public sealed record SavePromise(LogMeta Meta, string View) : StoreWrite;
 
-    /// <summary>Meta alone.</summary>
+    /// <summary>Saves only the metadata.</summary>
     public sealed record SaveMeta(LogMeta Meta) : StoreWrite;
 
-    /// <summary>Entries at the end.</summary>
+    /// <summary>Appends entries to the log and saves the metadata.</summary>
     public sealed record AppendEntries(ValueList<LogEntry> Entries, LogMeta Meta, string View, long Epoch) : StoreWrite;
 
-    /// <summary>The base of an epoch.</summary>
+    /// <summary>Replaces the end of the log, or the whole log, with the base of an epoch.</summary>
     public sealed record AdoptBase(
         long KeepThrough, LogSnapshot? Snapshot, ValueList<LogEntry> Entries, LogMeta Meta, string View, long Epoch)
         : StoreWrite;
 
-    /// <summary>A snapshot in the place of entries.</summary>
+    /// <summary>Replaces the entries up to the snapshot's index with the snapshot.</summary>
     public sealed record CompactTo(LogSnapshot Snapshot) : StoreWrite;
 }
 
-/// <summary>What a replica wants done.</summary>
+/// <summary>A side effect that <see cref="ReplicaMachine"/> asks its actor to perform.</summary>
 public abstract record ReplicaEffect
 {
     private ReplicaEffect()
     {
     }
 
-    /// <summary>To all members, in order.</summary>
+    /// <summary>Multicasts a message to all members, in the order of the effects.</summary>
     public sealed record Send(ClusterMessage Message) : ReplicaEffect;
 
-    /// <summary>To disk, in the order of the effects.</summary>
+    /// <summary>Writes to disk, in the order of the effects.</summary>
     public sealed record Write(StoreWrite Target) : ReplicaEffect;
 
-    /// <summary>To whoever proposed.</summary>
+    /// <summary>Replies to the clients that proposed the change.</summary>
     public sealed record Answer(string RequestId, ChangeOutcome Outcome) : ReplicaEffect;
 
-    /// <summary>The committed state or the epoch moved.</summary>
+    /// <summary>Notifies subscribers that changes were committed or the epoch state changed.</summary>
     public sealed record Moved(ValueList<CommittedChange> Changes) : ReplicaEffect;
 
-    /// <summary>The coordinator may plan for an entry that is not committed yet. One that is waited for is about to be
-    /// sent: see <see cref="EntryBundle"/>.</summary>
+    /// <summary>Lets the coordinator plan for an entry that is not committed yet. If <c>IsWaitedFor</c> is true, the
+    /// entry is about to be sent and is held back briefly; see <see cref="EntryBundle"/>.</summary>
     public sealed record Foreseen(long Index, CibChange Change, bool IsWaitedFor) : ReplicaEffect;
 
-    /// <summary>No epoch without the fencing of these nodes.</summary>
+    /// <summary>Requests the fencing of nodes without which no epoch can form.</summary>
     public sealed record NeedsFencing(ValueList<string> Nodes) : ReplicaEffect;
 
-    /// <summary>A line for the log.</summary>
+    /// <summary>Writes a message to the daemon's diagnostic log.</summary>
     public sealed record Note(LogLevel Level, string Text) : ReplicaEffect;
 }

@@ -8,64 +8,84 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
 
-/// <summary>The log as it is in memory: a snapshot's place, the entries after it, and the committed state.</summary>
+/// <summary>The immutable in-memory log of a replica: a snapshot, the entries after it, and the CIB at the commit
+/// index.</summary>
+/// <remarks>
+/// <para>Each entry's hash covers the previous hash. Two logs with the same hash at an index are therefore identical up
+/// to that index (Raft's log matching property), and a missing or corrupt entry is detected on disk and in
+/// transfers.</para>
+/// <para>Only committed entries are applied to the CIB. An uncommitted entry may be truncated when the next epoch
+/// forms, and its effects could not be undone.</para>
+/// <para>Uncommitted entries survive a restart. The stored commit index lags behind, so such an entry may have been
+/// committed with this node's acknowledgment.</para>
+/// <para>A change that the CIB rejects still occupies its index. Applying is deterministic, so all replicas reject it
+/// alike and a retry gets the same answer.</para>
+/// <para>Snapshots include the recent request IDs. Otherwise a retry after compaction would apply a change
+/// twice.</para>
+/// </remarks>
 public sealed record ReplicaLog
 {
-    /// <summary>A request id is remembered over this many entries: the same again within them is not appended. It must
-    /// be
-    /// the same on every member, so it is counted in entries and never by what a member happens to hold.</summary>
+    /// <summary>The number of most recent entries within which a repeated request ID is not appended again. It is a
+    /// fixed count, independent of compaction, so that all members deduplicate alike.</summary>
     public const int RequestWindow = 1000;
 
     private static readonly Func<LogEntry, string, string> s_hashAfter = static (entry, before) => HashOf(
         new LogHash(before), entry.Index, entry.Epoch, entry.RequestId, entry.Principal, entry.Change.Span).Hex;
 
-    /// <summary>What the node promised and knows.</summary>
+    /// <summary>The persistent metadata, including the promised epoch. It is updated when a write is issued, so it can
+    /// be ahead of the disk.</summary>
     public LogMeta Meta { get; init; } = LogMeta.Empty;
 
-    /// <summary>Entries up to this index are in the snapshot alone.</summary>
+    /// <summary>The index of the last entry that the snapshot covers. Invariant: <see cref="SnapshotIndex"/> &lt;=
+    /// <see cref="CommitIndex"/>.</summary>
     public long SnapshotIndex { get; init; }
 
-    /// <summary>Place in the chain of the snapshot's last entry.</summary>
+    /// <summary>The chain hash of the last entry that the snapshot covers.</summary>
     public LogHash SnapshotHash { get; init; } = LogHash.Zero;
 
-    /// <summary>The state at <see cref="SnapshotIndex"/>.</summary>
+    /// <summary>The CIB at <see cref="SnapshotIndex"/>.</summary>
     public Cib SnapshotCib { get; init; } = Cib.Empty;
 
-    /// <summary>The entries after the snapshot, in order.</summary>
+    /// <summary>The entries after the snapshot. Invariant: their indexes are consecutive from
+    /// <see cref="SnapshotIndex"/> + 1, and each hash continues the chain.</summary>
     public ImmutableList<LogEntry> Entries { get; init; } = [];
 
-    /// <summary>Entries up to this index are on disk.</summary>
+    /// <summary>The highest index known to be on the local disk. It can be below <see cref="CommitIndex"/>, because
+    /// other members can form the quorum.</summary>
     public long DurableIndex { get; init; }
 
-    /// <summary>Entries up to this index are on disk, or on their way in the order of writes.</summary>
+    /// <summary>The highest index that is on disk or queued for writing. Invariant: <see cref="IssuedIndex"/> &lt;=
+    /// <see cref="LastIndex"/>.</summary>
     public long IssuedIndex { get; init; }
 
-    /// <summary>Entries up to this index are committed, and applied in <see cref="Cib"/>.</summary>
+    /// <summary>The highest index that is committed and applied to <see cref="Cib"/>. Invariant: it is at most
+    /// <see cref="LastIndex"/>, and it never decreases unless the log is discarded or replaced by a snapshot.</summary>
     public long CommitIndex { get; init; }
 
-    /// <summary>The committed state.</summary>
+    /// <summary>The CIB at <see cref="CommitIndex"/>.</summary>
     public Cib Cib { get; init; } = Cib.Empty;
 
-    /// <summary>Index of each request: those of the entries, and of the last <see cref="RequestWindow"/> before the
-    /// snapshot.
-    /// </summary>
+    /// <summary>The log index of each request ID, for all entries in memory and the last <see cref="RequestWindow"/>
+    /// entries of the snapshot.</summary>
     public ImmutableDictionary<string, long> Requests { get; init; } =
         ImmutableDictionary.Create<string, long>(StringComparer.Ordinal);
 
-    /// <summary>Why committed changes had no effect, by index; empty ones are left out.</summary>
+    /// <summary>The reasons why committed changes were rejected, by log index. Changes that took effect are not
+    /// listed.</summary>
     public ImmutableDictionary<long, string> Refusals { get; init; } = ImmutableDictionary<long, string>.Empty;
 
-    /// <summary>Index of the last entry.</summary>
+    /// <summary>The index of the last entry.</summary>
     public long LastIndex => SnapshotIndex + Entries.Count;
 
-    /// <summary>Place in the chain of the last entry.</summary>
+    /// <summary>The chain hash of the last entry.</summary>
     public LogHash LastHash => Entries.IsEmpty ? SnapshotHash : Entries[^1].Hash;
 
-    /// <summary>Where the log ends, as other nodes are told.</summary>
+    /// <summary>The end of the log, as reported in statuses and promises.</summary>
     public LogPosition Position => new(Meta.LogEpoch, LastIndex, LastHash.Hex, CommitIndex);
 
-    /// <summary>The log as it was on disk. Entries beyond what is known to be committed are kept, and applied when an
-    /// epoch says so.</summary>
+    /// <summary>Rebuilds the log from disk and applies the entries up to the stored commit index. Later entries are
+    /// kept, and applied if an epoch commits them. If the log is unreadable, returns an empty log and the
+    /// reason.</summary>
     public static (ReplicaLog Log, string Damage) Read(LogOpening opening)
     {
         if (opening is not LogOpening.Opened opened)
@@ -101,18 +121,19 @@ public sealed record ReplicaLog
         return damage.Length == 0 ? (committed, "") : (new ReplicaLog(), damage);
     }
 
-    /// <summary>The place in the chain at an index; null where the log does not have it.</summary>
+    /// <summary>Returns the chain hash at an index, or null if the index is before the snapshot or after the last
+    /// entry.</summary>
     public LogHash? HashAt(long index) =>
         index == SnapshotIndex ? SnapshotHash
         : index > SnapshotIndex && index <= LastIndex ? Entries[(int)(index - SnapshotIndex - 1)].Hash
         : null;
 
-    /// <summary>True when the request is among the last entries.</summary>
+    /// <summary>Returns true if the request ID is among the last <see cref="RequestWindow"/> entries.</summary>
     public bool Knows(string requestId) =>
         Requests.TryGetValue(requestId, out var index) && index > LastIndex - RequestWindow;
 
-    /// <summary>The log with its next entry committed.</summary>
-    /// <param name="change">What that entry says.</param>
+    /// <summary>Returns the log with the next entry committed and applied.</summary>
+    /// <param name="change">The decoded change of that entry.</param>
     public ReplicaLog Commit(CibChange change)
     {
         var applied = CibChanges.Apply(Cib, change);
@@ -124,9 +145,10 @@ public sealed record ReplicaLog
         };
     }
 
-    /// <summary>The log with everything up to <paramref name="index"/> committed, as far as it has it.</summary>
-    /// <returns>Where an entry cannot be read: its reason in <paramref name="error"/>, and the log up to
-    /// there.</returns>
+    /// <summary>Commits and applies the entries up to <paramref name="index"/>, or up to the last entry if the log is
+    /// shorter.</summary>
+    /// <returns>The new log. If an entry cannot be decoded, the commit stops before it and <paramref name="error"/> has
+    /// the reason.</returns>
     public ReplicaLog CommitTo(long index, out string error)
     {
         var log = this;
@@ -146,7 +168,7 @@ public sealed record ReplicaLog
         return log;
     }
 
-    /// <summary>What was committed since the snapshot.</summary>
+    /// <summary>Returns the changes committed since the snapshot.</summary>
     public IEnumerable<CommittedChange> Committed()
     {
         foreach (var entry in Entries.TakeWhile(entry => entry.Index <= CommitIndex))
@@ -160,7 +182,7 @@ public sealed record ReplicaLog
         }
     }
 
-    /// <summary>The log with all up to the committed index in its snapshot.</summary>
+    /// <summary>Returns the log with all committed entries folded into the snapshot.</summary>
     public ReplicaLog Compact()
     {
         var forgotten = CommitIndex - RequestWindow;
@@ -176,20 +198,22 @@ public sealed record ReplicaLog
         };
     }
 
-    /// <summary>The entry that a change would be next.</summary>
+    /// <summary>Creates the entry that would continue this log with the given change, without appending it.</summary>
     /// <param name="epoch">The active epoch.</param>
-    /// <param name="requestId">What the sender calls it.</param>
-    /// <param name="principal">Who asked for it.</param>
-    /// <param name="change">The change in bytes.</param>
+    /// <param name="requestId">The client's unique ID for the request.</param>
+    /// <param name="principal">The user or node that requested the change.</param>
+    /// <param name="change">The encoded change.</param>
     public LogEntry NextEntry(long epoch, string requestId, string principal, ReadOnlyMemory<byte> change) => new(
         LastIndex + 1, epoch, requestId, principal, change,
         HashOf(LastHash, LastIndex + 1, epoch, requestId, principal, change.Span));
 
-    /// <summary>The log with one more entry, which continues it.</summary>
+    /// <summary>Returns the log with an entry appended. The caller must have checked that the entry continues the
+    /// log.</summary>
     public ReplicaLog Append(LogEntry entry) =>
         this with { Entries = Entries.Add(entry), Requests = Requests.SetItem(entry.RequestId, entry.Index) };
 
-    /// <summary>The log that ends at <paramref name="index"/>.</summary>
+    /// <summary>Returns the log without the entries after <paramref name="index"/>, which must not be below the commit
+    /// index.</summary>
     public ReplicaLog Truncate(long index)
     {
         var kept = Entries.RemoveRange((int)(index - SnapshotIndex), (int)(LastIndex - index));
@@ -203,11 +227,12 @@ public sealed record ReplicaLog
         };
     }
 
-    /// <summary>SHA-256 over the place before and all that an entry says.</summary>
+    /// <summary>Computes an entry's chain hash: the SHA-256 of the previous hash and all of the entry's
+    /// fields.</summary>
     public static LogHash HashOf(
         LogHash before, long index, long epoch, string requestId, string principal, ReadOnlySpan<byte> change)
     {
-        // One piece of memory, hashed at once: many pieces take several times as long.
+        // Hash one contiguous buffer. Hashing the fields incrementally takes several times as long.
         var bytes = ArrayPool<byte>.Shared.Rent(
             32 + Encoding.UTF8.GetMaxByteCount(before.Hex.Length + requestId.Length + principal.Length)
             + change.Length);
@@ -229,7 +254,8 @@ public sealed record ReplicaLog
         return new LogHash(Convert.ToHexStringLower(hash));
     }
 
-    /// <summary>The index and reason of the first entry that does not continue the chain; null when all do.</summary>
+    /// <summary>Returns the index of the first entry that does not continue the hash chain, with the reason, or null if
+    /// the chain is intact.</summary>
     public static (long Index, string Reason)? FirstBroken(LogHash before, long beforeIndex,
         IEnumerable<LogEntry> entries)
     {

@@ -5,20 +5,35 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
 
-/// <summary>Durable commit on top of ordered messages, as a function: no clock, no disk, no network. Read this file
-/// first;
-/// <see cref="FormationMachine"/> forms epochs, <see cref="AdoptionMachine"/> brings members to one base,
-/// <see cref="CommitMachine"/> takes changes.</summary>
-/// <remarks>A change is committed when members with more than half of the configured votes have it on disk in the
-/// active
-/// epoch. An epoch needs promises of more than half of the votes, so two epochs share a member, and its log
-/// decides.</remarks>
+/// <summary>The replication protocol as a pure state machine, without clock, disk or network access. It adds durable
+/// commits to the engine's ordered multicast. Start reading here: <see cref="FormationMachine"/> forms an epoch,
+/// <see cref="AdoptionMachine"/> brings the members to one log, and <see cref="CommitMachine"/> replicates
+/// changes.</summary>
+/// <remarks>
+/// <para>In Raft's terms, an epoch is a term, a promise is a vote, and the proposer of an epoch becomes its leader.
+/// Unlike in Raft, the engine detects failures, every view change starts a new epoch, and logs are repaired only while
+/// an epoch forms. The protocol is modeled in tests/Ha.Simulation.Tests/commit.pml.</para>
+/// <para>A change is committed when members with a majority of the configured votes have it on disk in the active
+/// epoch, or all members of an epoch that formed with half of the votes. The engine's delivery is not enough: an
+/// isolated sender can be the only node that receives its message.</para>
+/// <para>The quorum that forms an epoch shares a member with every quorum that committed before it, and the most
+/// up-to-date promised log becomes the base. A committed entry is therefore in the log of every later epoch (Raft's
+/// leader completeness).</para>
+/// <para>Protocol messages carry the view key, and all but the status also carry the epoch. They take effect only in
+/// that view and epoch, so a delayed message cannot change a later epoch's log.</para>
+/// <para>The engine's quorum flag only decides whether to attempt a formation. An isolated node keeps that flag for
+/// several seconds, but it cannot commit, and so it cannot start resources.</para>
+/// <para>A view exists only when the group membership, the ring and the quorum report agree. They arrive on separate
+/// channels, and a mix of old and new values could describe a partition that never existed.</para>
+/// <para>A node whose disk fails stops voting until its log has been reopened. It then restores the entries that it
+/// knew to be committed, because its commit index must not go back.</para>
+/// </remarks>
 public static class ReplicaMachine
 {
-    /// <summary>How often an unfinished phase looks again.</summary>
+    /// <summary>How often timeouts are checked while a formation or proposal is pending.</summary>
     public static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>A replica without a connection.</summary>
+    /// <summary>Returns the initial state of a replica, which is not connected to the engine yet.</summary>
     public static ReplicaState Start(ReplicaLog log, string damage, TimeSpan now) => new()
     {
         Log = log,
@@ -27,7 +42,8 @@ public static class ReplicaMachine
         Phase = new ReplicaPhase.Unstable("not connected to corosync yet", now),
     };
 
-    /// <summary>What becomes of the replica, and what is to be done, in order.</summary>
+    /// <summary>Processes one input and returns the new state and the effects, which the caller must perform in
+    /// order.</summary>
     public static (ReplicaState Next, ImmutableArray<ReplicaEffect> Effects) Step(
         ReplicaConfig config, ReplicaState state, ReplicaInput input, TimeSpan now)
     {
@@ -64,13 +80,13 @@ public static class ReplicaMachine
         return (next, turn.Effects);
     }
 
-    /// <summary>True while time alone may change something: the phase is on its way, or somebody waits for an answer.
-    /// </summary>
+    /// <summary>Returns true if a timeout could change the state: an epoch is forming or a proposal is
+    /// waiting.</summary>
     public static bool IsUnfinished(ReplicaState state) =>
         state.Phase is not (ReplicaPhase.Working or ReplicaPhase.Minority or ReplicaPhase.Unstable)
         || !state.Waiting.IsEmpty;
 
-    // Nearly every step is one of an active epoch that stays as it is.
+    // A fast path that avoids building the epoch state. Nearly all steps leave an active epoch unchanged.
     private static bool HasSameEpoch(ReplicaState before, ReplicaState next) =>
         ReferenceEquals(before, next)
         || (before.Phase is ReplicaPhase.Working { Start: { } start } && next.Phase is ReplicaPhase.Working working
@@ -114,7 +130,8 @@ public static class ReplicaMachine
             turn.Note(LogLevel.WarningLevel, EpochReasons.OneOfTwo);
         }
 
-        // Whoever was in the view already, and is known only now, was left out.
+        // A member that was already in the view but is new in the node list has been ignored so far. Form a new epoch
+        // that includes it.
         var state = before with { Nodes = nodes, IsTwoNode = isTwoNode };
         return state.Phase.CurrentView is { IsQuorate: true } view
             && view.Members.Any(member => state.Knows(member.NodeId) && !before.Knows(member.NodeId))
@@ -122,7 +139,8 @@ public static class ReplicaMachine
                 : state;
     }
 
-    // Group, ring and quorum come by different ways: only when all three agree is there a view.
+    // Recomputes the view and starts a formation if it changed and is quorate. The group membership, the ring and the
+    // quorum report arrive separately, and a view exists only when all three agree.
     private static ReplicaState Look(Turn turn, ReplicaState state)
     {
         if (state.IsSilent)
@@ -140,6 +158,8 @@ public static class ReplicaMachine
                 : state with { Phase = new ReplicaPhase.Unstable("the membership is changing", turn.Now) };
         }
 
+        // Count only processes on hosts that the quorum service lists too. Corosync can keep a dead node's process in
+        // the group.
         var members = state.Members.Where(member => quorum.Nodes.Contains(member.NodeId)).ToValueList();
         var isQuorate = quorum.IsQuorate || VoteChecks.IsVouchedFor(state, members);
         var key = $"{ring}|{string.Join(',', members.Select(member => $"{member.NodeId}:{member.ProcessId}"))}";
@@ -164,7 +184,8 @@ public static class ReplicaMachine
 
     private static ReplicaState OnMessage(Turn turn, ReplicaState state, ReplicaInput.Received received)
     {
-        // Who has no name here has no vote, and an epoch that names it otherwise than itself would never hold.
+        // Ignore nodes that are not in the local node list. They have no vote, and an epoch that listed one under a
+        // made-up name would be restarted at once by that node.
         var sender = received.Sender.NodeId;
         if (!state.Knows(sender))
         {
@@ -201,7 +222,7 @@ public static class ReplicaMachine
         turn.Note(LogLevel.WarningLevel, $"the log cannot be written ({failed.Reason}): this node gives no votes until it can");
         if (state.Phase.CurrentView is { IsQuorate: true } view)
         {
-            // The others hear of it, and go on without this node.
+            // Report the failure, so that the other members form an epoch without this node.
             turn.Send(FormationMachine.StatusOf(
                 turn, state with { Disk = DiskState.Failed }, view, isQuestion: false));
         }
@@ -214,7 +235,8 @@ public static class ReplicaMachine
         };
     }
 
-    // What is known to be committed stays known: the disk may lack the end of it, which is written again then.
+    // Resumes after a storage failure. Unless the log is damaged, entries known to be committed are kept, and written
+    // again if the disk lacks them.
     private static ReplicaState OnReopened(Turn turn, ReplicaState state, ReplicaInput.Reopened reopened)
     {
         turn.Note(
@@ -234,7 +256,8 @@ public static class ReplicaMachine
         return Look(turn, next);
     }
 
-    // The disk may lack a whole snapshot, or have an end that was never committed: what took its place was not written.
+    // Merges the committed log in memory with the reopened log on disk. After failed writes, the disk may lack entries
+    // or a whole snapshot, or may still hold an uncommitted suffix that an adopted base should have replaced.
     private static ReplicaLog Reconcile(Turn turn, ReplicaLog known, ReplicaLog disk)
     {
         if (disk.CommitIndex >= known.CommitIndex
@@ -269,7 +292,8 @@ public static class ReplicaMachine
         CommitMachine.OnTime(turn, FormationMachine.OnTime(turn, state));
 }
 
-/// <summary>One step's inputs beside the state, and what it wants done.</summary>
+/// <summary>The context of one <see cref="ReplicaMachine"/> step. It provides the configuration and the current time,
+/// and collects the effects.</summary>
 public sealed class Turn(ReplicaConfig config, TimeSpan now)
 {
     private List<ReplicaEffect>? _effects;

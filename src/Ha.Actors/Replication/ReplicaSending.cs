@@ -5,7 +5,7 @@ using Ha.Actors.Runtime;
 
 namespace Ha.Actors.Replication;
 
-// What the replica hands to the link, and whether it comes back.
+// The sending side of the replica: batching, flow control and detection of a hung engine.
 public sealed partial class ReplicaActor
 {
     private EntryBundle Bundle => field ??= new EntryBundle(Enqueue);
@@ -22,7 +22,8 @@ public sealed partial class ReplicaActor
         _foreseers.ForEach(one => one.Tell(news));
     }
 
-    // A frozen engine says nothing at all; only that our own messages do not come back shows it.
+    // Sends a periodic echo and checks that this node's messages are delivered back. A hung engine reports no error, so
+    // missing echoes are the only sign of it.
     private void Echo()
     {
         if (_state is not { Local: not null, Members.IsEmpty: false } state)
@@ -47,6 +48,8 @@ public sealed partial class ReplicaActor
         }
     }
 
+    /// <summary>Records that one of this node's own messages was delivered back, which frees a slot in the send
+    /// window.</summary>
     private void Heard(LinkMember sender)
     {
         if (_state?.Local != sender)
@@ -62,7 +65,8 @@ public sealed partial class ReplicaActor
         }
     }
 
-    // What is old when it is sent says nothing.
+    // Sends a heartbeat, acknowledgment or direct message. It is dropped if other messages are queued, because it would
+    // be stale by the time it was sent.
     private void EnqueueBesideLog(object asked)
     {
         if (_contacts.MessageOf(_state, asked, Context.Now, Sender) is { } message && _unsent.Count == 0)

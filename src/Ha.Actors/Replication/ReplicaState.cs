@@ -4,144 +4,158 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
 
-/// <summary>What does not change while a replica runs.</summary>
-/// <param name="Self">Name of this node.</param>
-/// <param name="Incarnation">Random number of this program.</param>
-/// <param name="NewClusterId">Random id for a cluster that has none yet.</param>
-/// <param name="StatusTimeout">How long to wait for the other members' word before going on without them.</param>
-/// <param name="ColdTimeout">How long the first epoch after a full stop waits for all nodes.</param>
-/// <param name="WallStart">Seconds since 1970 at time zero of the clock that steps are given.</param>
+/// <summary>The fixed settings of a replica.</summary>
+/// <param name="Self">The name of this node.</param>
+/// <param name="Incarnation">The random ID of this run of the daemon.</param>
+/// <param name="NewClusterId">The random cluster ID to use if this node proposes the cluster's first epoch.</param>
+/// <param name="StatusTimeout">How long to wait for the other members' statuses or promises before proceeding without
+/// them.</param>
+/// <param name="ColdTimeout">How long the first epoch after a full cluster restart waits for missing nodes.</param>
+/// <param name="WallStart">The wall-clock time, in Unix seconds, at which the monotonic clock was zero.</param>
 public sealed record ReplicaConfig(
     string Self, string Incarnation, string NewClusterId, TimeSpan StatusTimeout, TimeSpan ColdTimeout, long WallStart)
 {
-    /// <summary>Seconds since 1970 at a point of the clock that steps are given.</summary>
+    /// <summary>Converts a time on the monotonic clock to Unix seconds.</summary>
     public long WallSeconds(TimeSpan now) => WallStart + (long)now.TotalSeconds;
 
-    /// <summary>How many committed entries are kept beside the snapshot before it is renewed.</summary>
+    /// <summary>The number of committed entries after which the log is compacted into a new snapshot.</summary>
     public int EntriesBeforeSnapshot { get; init; } = 2000;
 
-    /// <summary>All members compare the digests of their states whenever this many more changes are
-    /// committed.</summary>
+    /// <summary>The interval, in committed entries, at which all members compare their CIB digests.</summary>
     public int EntriesBetweenDigests { get; init; } = 500;
 
-    /// <summary>How long a member of the view may be without a word, or without a disk, before it counts as lost
-    /// where no
-    /// epoch can form without its vote: long enough for a restart of its program.</summary>
+    /// <summary>How long a member of the view may be silent or unable to write its log before it is fenced, if no epoch
+    /// can form without its vote. Long enough for a daemon restart.</summary>
     public TimeSpan SilentMemberTimeout { get; init; } = TimeSpan.FromSeconds(20);
 
-    /// <summary>The same for a host that the engine sees and on which no program answers: a restart or an upgrade takes
-    /// two or three seconds. What runs on this node goes on for longer.</summary>
+    /// <summary>How long a reachable host may be without a running daemon before it is fenced, if no epoch can form
+    /// without its vote. A restart or upgrade takes two or three seconds. The waiting node keeps its own resources
+    /// running for longer than this.</summary>
     public TimeSpan AbsentProgramTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How often a node sends a message to itself, to see whether its engine delivers.</summary>
+    /// <summary>How often a node sends an echo to check that its engine still delivers messages.</summary>
     public TimeSpan EchoInterval { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>After so long without its own messages it takes no part any more: longer than an engine with the usual
-    /// token needs to notice a lost member and to agree on the rest.</summary>
+    /// <summary>How long the engine may fail to deliver this node's own messages before the node leaves its epoch. This
+    /// exceeds the time that an engine with the default token timeout needs to detect a failed member and agree on a
+    /// new membership.</summary>
     public TimeSpan SilenceTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>So many new epochs in one view, each wanted by a member that was left out, are formed at once.
-    /// </summary>
+    /// <summary>The number of new epochs that one member may request in a view before it is rate limited.</summary>
     public int MostWishes { get; init; } = 10;
 
-    /// <summary>After so long without one more the next is.</summary>
+    /// <summary>The time after which a rate-limited member may request one more epoch.</summary>
     public TimeSpan WishInterval { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Bytes of entries or snapshot in one message of a transfer: more would delay the engine's
-    /// token.</summary>
+    /// <summary>The maximum number of entry or snapshot bytes in one transfer message. Larger messages would delay the
+    /// engine's token.</summary>
     public int ChunkBytes { get; init; } = 48 * 1024;
 }
 
-/// <summary>Members that see each other, under one ring.</summary>
-/// <param name="Key">Ring and members as text: two views are the same when their keys are.</param>
+/// <summary>A membership as the engine reports it: the daemons that can reach each other on one ring.</summary>
+/// <param name="Key">The ring ID and the members as text. Two views are the same if their keys are equal.</param>
 /// <param name="Members">The processes in the group, sorted.</param>
-/// <param name="IsQuorate">What the engine says.</param>
+/// <param name="IsQuorate">True if the engine reports quorum, or if the members and the fence basis suffice to form an
+/// epoch.</param>
 public sealed record LinkView(string Key, ValueList<LinkMember> Members, bool IsQuorate);
 
-/// <summary>How far the forming of an epoch is; each phase holds only what exists in it.</summary>
+/// <summary>The replica's progress toward an active epoch. The normal order is Unstable, Gathering, Promising,
+/// Adopting, Working. Each phase holds only the data that is valid in it.</summary>
 public abstract record ReplicaPhase
 {
     private ReplicaPhase()
     {
     }
 
-    /// <summary>No view: no connection, or ring and quorum do not agree yet.</summary>
+    /// <summary>There is no usable view: the engine is disconnected or hung, the ring and the quorum report do not
+    /// agree yet, or the log has failed.</summary>
     public sealed record Unstable(string Reason, TimeSpan Since) : ReplicaPhase;
 
-    /// <summary>In a view without quorum.</summary>
+    /// <summary>The node is in a view without quorum.</summary>
     public sealed record Minority(LinkView View, TimeSpan Since) : ReplicaPhase;
 
-    /// <summary>Waiting for what every member has.</summary>
-    /// <param name="View">The view.</param>
-    /// <param name="Statuses">By node id.</param>
-    /// <param name="Since">When it began.</param>
-    /// <param name="AskedForFencing">Nodes that the fencer was asked about.</param>
-    /// <param name="ProposedAt">When this node proposed last; null for not yet.</param>
-    /// <param name="SentAt">When this node said last what it has.</param>
+    /// <summary>The node is collecting the members' statuses.</summary>
+    /// <param name="View">The current view.</param>
+    /// <param name="Statuses">The statuses received, by node ID. Invariant: all belong to this view.</param>
+    /// <param name="Since">The time when the phase began.</param>
+    /// <param name="AskedForFencing">The nodes whose fencing has been requested in this phase.</param>
+    /// <param name="ProposedAt">The time of this node's latest proposal; null if it has not proposed.</param>
+    /// <param name="SentAt">The time when this node last asked for statuses and sent its own.</param>
     public sealed record Gathering(
         LinkView View, ImmutableSortedDictionary<uint, ClusterMessage.Status> Statuses, TimeSpan Since,
         ValueList<string> AskedForFencing, TimeSpan? ProposedAt, TimeSpan SentAt) : ReplicaPhase
     {
-        /// <summary>Why those that are here cannot form an epoch; empty while they may.</summary>
+        /// <summary>The reason why the present members cannot form an epoch; empty if they can.</summary>
         public string Obstacle { get; init; } = "";
     }
 
-    /// <summary>Promised an epoch; the promises of others come in.</summary>
+    /// <summary>The node has promised an epoch and is collecting the other participants' promises. Invariant:
+    /// <c>Epoch</c> equals the promised epoch in the log's metadata, and no entries are appended in this
+    /// phase.</summary>
     public sealed record Promising(
         LinkView View, long Epoch, uint Proposer, ValueList<uint> Participants, ValueList<uint> Learners,
         ValueList<string> FenceBasis,
         ImmutableSortedDictionary<uint, ClusterMessage.Promise> Promises, TimeSpan Since) : ReplicaPhase
     {
-        /// <summary>Of the proposer: the higher epoch that it has proposed since, after a refusal; 0 for
-        /// none.</summary>
+        /// <summary>On the proposer, the higher epoch that it proposed after a refusal; 0 if there is none.</summary>
         public long Higher { get; init; }
 
-        /// <summary>How many proposals of the same proposer were made in a row before this one.</summary>
+        /// <summary>The number of consecutive proposals from the same proposer that preceded this one.</summary>
         public int Tries { get; init; }
 
-        /// <summary>The last epoch that is known to whoever vouches for <see cref="FenceBasis"/>.</summary>
+        /// <summary>The latest log epoch known to the nodes that reported <see cref="FenceBasis"/>.</summary>
         public long BasisEpoch { get; init; }
     }
 
-    /// <summary>The promises are closed; everyone takes the base.</summary>
-    /// <param name="View">The view.</param>
-    /// <param name="Epoch">The epoch.</param>
-    /// <param name="FenceBasis">Votes that stand in for missing ones.</param>
-    /// <param name="Promises">Those that count.</param>
-    /// <param name="Sequencer">Who proposed the epoch, and gives changes their places.</param>
-    /// <param name="BaseNode">Whose log is the base.</param>
-    /// <param name="Base">Where the base ends.</param>
-    /// <param name="Received">Parts of the transfer so far; null when none came.</param>
-    /// <param name="HasAdopted">This node has the base on disk.</param>
-    /// <param name="Adopted">Who has the base on disk.</param>
-    /// <param name="HasMissed">The epoch began without this node: once it has the base, a new one forms with
-    /// it.</param>
-    /// <param name="Since">When it began.</param>
+    /// <summary>The set of promises is closed, and the members are adopting the base log.</summary>
+    /// <param name="View">The current view.</param>
+    /// <param name="Epoch">The new epoch. Invariant: it equals the promised epoch in the log's metadata.</param>
+    /// <param name="FenceBasis">The nodes whose votes are not needed, because they were fenced or shut down
+    /// cleanly.</param>
+    /// <param name="Promises">The promises that the proposer listed. Invariant: they include this node's own
+    /// promise.</param>
+    /// <param name="Sequencer">The leader: the node that proposed the epoch and will assign log indexes.</param>
+    /// <param name="BaseNode">The node whose log is the base.</param>
+    /// <param name="Base">The end of the base. Invariant: no promised log has a higher epoch, or the same epoch and a
+    /// higher index.</param>
+    /// <param name="Received">The part of the transfer received so far; null if there is none.</param>
+    /// <param name="HasAdopted">True if this node has the base in memory and has issued its write.</param>
+    /// <param name="Adopted">The members that have reported the base as on disk. Invariant: all of them are among the
+    /// promises.</param>
+    /// <param name="HasMissed">True if the epoch started without this node, which then requests a new epoch once it has
+    /// the base.</param>
+    /// <param name="Since">The time of the last progress in this phase.</param>
     public sealed record Adopting(
         LinkView View, long Epoch, ValueList<string> FenceBasis,
         ImmutableSortedDictionary<uint, ClusterMessage.Promise> Promises, uint Sequencer, uint BaseNode,
         LogPosition Base, TransferSoFar? Received, bool HasAdopted, ImmutableSortedSet<uint> Adopted, bool HasMissed,
         TimeSpan Since) : ReplicaPhase;
 
-    /// <summary>Changes are taken.</summary>
-    /// <param name="View">The view.</param>
-    /// <param name="Epoch">The epoch.</param>
-    /// <param name="FenceBasis">Votes that stand in for missing ones.</param>
-    /// <param name="Promises">Who is in the epoch, with their incarnations.</param>
-    /// <param name="Adopted">Who has adopted the base: these may count.</param>
-    /// <param name="Persisted">How far each member's disk is.</param>
-    /// <param name="Sequencer">Who gives changes their places.</param>
-    /// <param name="Ordered">Of the sequencer: the last place given.</param>
-    /// <param name="OrderedHash">Its place in the chain.</param>
-    /// <param name="OnTheirWay">Of the sequencer: requests with a place that are not delivered yet.</param>
-    /// <param name="Start">The committed start of the epoch; null before.</param>
+    /// <summary>The node is replicating the epoch's entries.</summary>
+    /// <param name="View">The current view.</param>
+    /// <param name="Epoch">The epoch. Invariant: it equals both the promised epoch and the log epoch in the
+    /// metadata.</param>
+    /// <param name="FenceBasis">The nodes whose votes are not needed, because they were fenced or shut down
+    /// cleanly.</param>
+    /// <param name="Promises">The nodes that promised the epoch, with their incarnations.</param>
+    /// <param name="Adopted">The nodes that have reported the base as on disk.</param>
+    /// <param name="Persisted">The latest acknowledgment of each member, like Raft's matchIndex. Invariant: all come
+    /// from nodes that promised, in this view and epoch.</param>
+    /// <param name="Sequencer">The leader, which assigns log indexes. It does not change within an epoch.</param>
+    /// <param name="Ordered">On the leader, the last index assigned. Invariant: it grows by exactly one for each entry
+    /// sent.</param>
+    /// <param name="OrderedHash">On the leader, the chain hash of the last entry sent.</param>
+    /// <param name="OnTheirWay">On the leader, the IDs of requests that have an index but have not been delivered back
+    /// yet.</param>
+    /// <param name="Start">The epoch's first entry once it is committed; null before that. Invariant: the node is
+    /// active only while this is set.</param>
     public sealed record Working(
         LinkView View, long Epoch, ValueList<string> FenceBasis,
         ImmutableSortedDictionary<uint, ClusterMessage.Promise> Promises, ImmutableSortedSet<uint> Adopted,
         ImmutableSortedDictionary<uint, ClusterMessage.Persisted> Persisted, uint Sequencer, long Ordered,
         LogHash OrderedHash, ImmutableSortedSet<string> OnTheirWay, CibChange.StartEpoch? Start) : ReplicaPhase;
 
-    /// <summary>The view of a phase; null where there is none.</summary>
+    /// <summary>The view of this phase, or null in the unstable phase.</summary>
     public LinkView? CurrentView => this switch
     {
         Minority phase => phase.View,
@@ -153,105 +167,112 @@ public abstract record ReplicaPhase
     };
 }
 
-/// <summary>States compared at one index.</summary>
-/// <param name="Index">The index.</param>
+/// <summary>A comparison of CIB digests at one log index.</summary>
+/// <param name="Index">The log index.</param>
 /// <param name="Own">This node's digest.</param>
-/// <param name="Others">Digests that differ from it, by node.</param>
+/// <param name="Others">The digests that differ from this node's, by node ID.</param>
 public sealed record DigestPoint(long Index, string Own, ImmutableSortedDictionary<uint, string> Others);
 
-/// <summary>What came of a transfer until now.</summary>
+/// <summary>The snapshot chunks and entries of a base transfer received so far.</summary>
 public sealed record TransferSoFar(
     long After, string SnapshotHash, ValueList<ReadOnlyMemory<byte>> SnapshotParts, ImmutableList<WireEntry> Entries)
 {
-    /// <summary>Length of the parts.</summary>
+    /// <summary>The total length of the snapshot chunks.</summary>
     public long SnapshotBytes => SnapshotParts.Sum(static part => (long)part.Length);
 }
 
-/// <summary>A change that somebody on this node waits for.</summary>
-/// <param name="RequestId">Its name.</param>
-/// <param name="Principal">Who asked.</param>
-/// <param name="Change">In canonical bytes.</param>
-/// <param name="DeadlineAt">When the asker gets an answer at the latest.</param>
-/// <param name="WasSent">It went out at least once, so it may take effect.</param>
+/// <summary>A proposed change for which a local client awaits the outcome.</summary>
+/// <param name="RequestId">The client's unique ID for the request.</param>
+/// <param name="Principal">The user or node that requested the change.</param>
+/// <param name="Change">The change in its canonical encoding.</param>
+/// <param name="DeadlineAt">The time at which the client gets an answer even without a commit.</param>
+/// <param name="WasSent">True if the change was sent at least once, so it may still take effect after the
+/// deadline.</param>
 public sealed record WaitingProposal(
     string RequestId, string Principal, ReadOnlyMemory<byte> Change, TimeSpan DeadlineAt, bool WasSent)
 {
-    /// <summary>The epoch in which it may get a place in the log; 0 for any.</summary>
+    /// <summary>The only epoch in which the change may be appended; 0 for any epoch.</summary>
     public long OnlyIn { get; init; }
 }
 
-/// <summary>A member's wishes for a new epoch in one view.</summary>
-/// <param name="View">Key of the view.</param>
-/// <param name="Count">How many, less one for each while in which there was none.</param>
-/// <param name="At">When the last one was granted.</param>
+/// <summary>The rate limiter for one member's requests for a new epoch in one view.</summary>
+/// <param name="View">The key of the view.</param>
+/// <param name="Count">The number of requests granted, reduced by one for each interval without a request.</param>
+/// <param name="At">The time when the last request was granted.</param>
 public readonly record struct EpochWishes(string View, int Count, TimeSpan At);
 
-/// <summary>Everything that a replica knows.</summary>
+/// <summary>The complete, immutable state of <see cref="ReplicaMachine"/>.</summary>
 public sealed record ReplicaState
 {
-    /// <summary>This process in the group; null before there was a connection.</summary>
+    /// <summary>This daemon's identity in the process group; null until the engine first connects.</summary>
     public LinkMember? Local { get; init; }
 
-    /// <summary>The engine's node list.</summary>
+    /// <summary>The engine's configured node list.</summary>
     public ValueList<LinkNode> Nodes { get; init; }
 
-    /// <summary>The engine keeps quorum with one of two nodes.</summary>
+    /// <summary>True if the engine keeps quorum with one of two nodes (corosync's <c>two_node</c>).</summary>
     public bool IsTwoNode { get; init; }
 
-    /// <summary>How often each member wanted a new epoch in a view that has one.</summary>
+    /// <summary>The rate limiter for each member's requests for a new epoch, by node ID.</summary>
     public ImmutableSortedDictionary<uint, EpochWishes> Wishes { get; init; } =
         ImmutableSortedDictionary<uint, EpochWishes>.Empty;
 
-    /// <summary>The processes in the group.</summary>
+    /// <summary>The processes in the group, sorted.</summary>
     public ValueList<LinkMember> Members { get; init; }
 
-    /// <summary>The ring, as the group's messages show it; null when unknown.</summary>
+    /// <summary>The ring as the process group reports it; null if unknown.</summary>
     public RingId? Ring { get; init; }
 
-    /// <summary>The engine's latest word on quorum; null when unknown.</summary>
+    /// <summary>The engine's latest quorum report; null if unknown.</summary>
     public LinkEvent.QuorumChanged? Quorum { get; init; }
 
-    /// <summary>The last status of each node: it may come before this node's own engine has shown it the
-    /// view.</summary>
+    /// <summary>The latest status of each node that no formation has used yet. A status can arrive before the local
+    /// engine reports its view. Invariant: starting a formation empties this map, so a status is not reused.</summary>
     public ImmutableSortedDictionary<uint, ClusterMessage.Status> Heard { get; init; } =
         ImmutableSortedDictionary<uint, ClusterMessage.Status>.Empty;
 
-    /// <summary>How far the forming of an epoch is.</summary>
+    /// <summary>The progress toward an active epoch.</summary>
     public required ReplicaPhase Phase { get; init; }
 
-    /// <summary>The log.</summary>
+    /// <summary>The replicated log and the committed CIB.</summary>
     public required ReplicaLog Log { get; init; }
 
-    /// <summary>This program has been in an active epoch.</summary>
+    /// <summary>True if this incarnation has been a member of an epoch. Only such a node may request fencing in order
+    /// to form an epoch.</summary>
     public bool WasActive { get; init; }
 
-    /// <summary>Whether this node's promises can count.</summary>
+    /// <summary>The state of the log storage. Invariant: the node's promise counts toward a majority only while it is
+    /// <see cref="DiskState.Sound"/>, and the node promises nothing while it is
+    /// <see cref="DiskState.Failed"/>.</summary>
     public DiskState Disk { get; init; }
 
-    /// <summary>The engine does not give this node its own messages back.</summary>
+    /// <summary>True if the engine has stopped delivering this node's own messages back to it. Invariant: the node has
+    /// no view while this is true.</summary>
     public bool IsSilent { get; init; }
 
-    /// <summary>This node, which cannot write its log, has stopped everything that it ran.</summary>
+    /// <summary>True if this node cannot write its log and has stopped all its resources.</summary>
     public bool HasStoppedAll { get; init; }
 
-    /// <summary>The last point at which all members compare their states; null before the first.</summary>
+    /// <summary>The latest comparison of CIB digests; null before the first.</summary>
     public DigestPoint? Compared { get; init; }
 
-    /// <summary>Changes that somebody on this node waits for, by request id.</summary>
+    /// <summary>The proposals of local clients that have no outcome yet, by request ID. Invariant: a proposal is
+    /// removed when it is answered, so it is answered only once.</summary>
     public ImmutableSortedDictionary<string, WaitingProposal> Waiting { get; init; } =
         ImmutableSortedDictionary.Create<string, WaitingProposal>(StringComparer.Ordinal);
 
-    /// <summary>When this node was in an active epoch last, or began.</summary>
+    /// <summary>The time when this node last left an active epoch, or when the replica started.</summary>
     public TimeSpan InactiveSince { get; init; }
 
-    /// <summary>Seconds since 1970 at time zero of this node's clock, by the epochs that it was in; null before the
-    /// first.</summary>
+    /// <summary>The offset that converts this node's monotonic clock to the cluster clock (Unix time). Null until the
+    /// node learns it from an epoch or a peer.</summary>
     public TimeSpan? Clock { get; init; }
 
-    /// <summary>True while entries are being written.</summary>
+    /// <summary>True while a batch of entries is being written.</summary>
     public bool IsAppending { get; init; }
 
-    /// <summary>Whether this node may act, as other actors see it.</summary>
+    /// <summary>The epoch state that is published to other actors. Invariant: it is active only in the working phase,
+    /// after the epoch's first entry is committed.</summary>
     public EpochState Epoch => (Phase, Disk) switch
     {
         (not ReplicaPhase.Working, DiskState.Failed) => new EpochState.Inactive(
@@ -278,7 +299,7 @@ public sealed record ReplicaState
         _ => new EpochState.Inactive("an epoch is forming", true, InactiveSince),
     };
 
-    /// <summary>True for a node of the engine's list.</summary>
+    /// <summary>Returns true if the node is in the engine's node list.</summary>
     public bool Knows(uint nodeId)
     {
         foreach (var node in Nodes)
@@ -292,7 +313,7 @@ public sealed record ReplicaState
         return false;
     }
 
-    /// <summary>Name of a node by its number; the number itself where the engine has no name.</summary>
+    /// <summary>Returns the name of a node, or "node" followed by its ID if the engine has no name for it.</summary>
     public string NameOf(uint nodeId)
     {
         foreach (var node in Nodes)

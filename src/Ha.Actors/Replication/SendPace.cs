@@ -1,7 +1,7 @@
 namespace Ha.Actors.Replication;
 
-/// <summary>How long to wait before a message that the engine did not take is offered again: an eighth of the time that
-/// it has refused for, within bounds.</summary>
+/// <summary>Computes the backoff before resending a message that the engine refused: one eighth of the time that it has
+/// been refusing, between 2 and 50 ms.</summary>
 internal static class SendPace
 {
     private static readonly TimeSpan s_shortest = TimeSpan.FromMilliseconds(2);

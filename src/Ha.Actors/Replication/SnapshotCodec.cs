@@ -4,18 +4,19 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
 
-/// <summary>A request that a snapshot remembers, so that the same request is not taken again after it.</summary>
-/// <param name="Index">Where it is in the log.</param>
-/// <param name="RequestId">What its sender called it.</param>
-/// <param name="Refusal">Why it had no effect; empty when it had.</param>
+/// <summary>A recent request stored in a snapshot, so that a retry after compaction is not applied again.</summary>
+/// <param name="Index">The request's log index.</param>
+/// <param name="RequestId">The client's unique ID for the request.</param>
+/// <param name="Refusal">The reason why the change was rejected; empty if it took effect.</param>
 public sealed record RequestMark(long Index, string RequestId, string Refusal);
 
-/// <summary>A snapshot as bytes: the length of the marks, the marks as JSON, the state.</summary>
+/// <summary>Encodes and decodes snapshots. The format is a 4-byte length, the recent requests as JSON of that length,
+/// and the encoded CIB.</summary>
 public static class SnapshotCodec
 {
     private const int HeaderBytes = 4;
 
-    /// <summary>Bytes of what a log holds at its snapshot's index.</summary>
+    /// <summary>Encodes the CIB and the recent requests at the log's snapshot index.</summary>
     public static byte[] Encode(ReplicaLog log)
     {
         var marks = log.Requests
@@ -34,8 +35,8 @@ public static class SnapshotCodec
         return bytes;
     }
 
-    /// <summary>Reads a snapshot into a log that ends there.</summary>
-    /// <returns>False, with the reason in <paramref name="error"/>, for anything else. Throws nothing.</returns>
+    /// <summary>Decodes a snapshot into a log that ends at the snapshot's index. Never throws.</summary>
+    /// <returns>False, with the reason in <paramref name="error"/>, if the snapshot is invalid.</returns>
     public static bool TryDecode(LogSnapshot snapshot, out ReplicaLog? log, out string error)
     {
         log = null;

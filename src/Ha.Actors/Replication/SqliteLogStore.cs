@@ -5,9 +5,8 @@ using Microsoft.Data.Sqlite;
 
 namespace Ha.Actors.Replication;
 
-/// <summary>The log in one SQLite file: write-ahead log, synchronous=FULL, one writer. A write that fails is not tried
-/// again
-/// on the same file: the node gives up its vote.</summary>
+/// <summary>Stores the log in one SQLite file, with WAL mode, synchronous=FULL and a single writer. A failed write is
+/// not retried: the node stops voting until the file has been reopened and verified.</summary>
 public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
 {
     private const int SchemaVersion = 1;
@@ -16,10 +15,10 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
     private const int MaxSetAside = 3;
     private const long ReserveBytes = 8 * 1024 * 1024;
 
-    // Those that write, by their text: to read a statement takes longer than to carry it out.
+    // Caches the prepared write statements by their SQL text. Preparing a statement takes longer than executing it.
     private readonly Dictionary<string, SqliteCommand> _prepared = new(StringComparer.Ordinal);
 
-    // After a failed write nothing on this file is to be trusted until it was opened and checked again.
+    // After a failed write, this connection must not be used. The file has to be reopened and verified first.
     private SqliteConnection? _connection;
 
     /// <inheritdoc/>
@@ -27,7 +26,7 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
     {
         if (_connection is not null)
         {
-            // After a failure: what was kept for this moment makes room.
+            // Reopening follows a failure, possibly a full disk, so release the reserved space.
             Close();
             DeleteReserve();
         }
@@ -65,7 +64,7 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
         }
     }
 
-    // The damaged file is kept for people; an empty one takes its place.
+    // Moves the damaged file aside for later inspection and creates an empty one.
     private LogOpening Anew(string reason)
     {
         try
@@ -104,12 +103,14 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
 
     private void Close()
     {
-        // The connection ends its statements.
+        // Disposing the connection also disposes its prepared statements.
         _connection?.Dispose();
         _prepared.Clear();
         _connection = null;
     }
 
+    /// <summary>Preallocates a file that is deleted after a write failure, so that the log can recover from a full
+    /// disk.</summary>
     private void MakeReserve()
     {
         try
@@ -122,7 +123,7 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
         }
         catch (IOException)
         {
-            // No room for a reserve: the log itself may still fit, and a write that does not will say so.
+            // There is no space for the reserve. The log itself may still fit, and a failed write is reported anyway.
         }
     }
 
@@ -134,7 +135,7 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
         }
         catch (IOException)
         {
-            // A folder that cannot be written: opening says so next.
+            // The directory is not writable. The open that follows reports the error.
         }
     }
 
@@ -196,7 +197,7 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
         return Task.CompletedTask;
     }
 
-    /// <summary>Closes the file.</summary>
+    /// <summary>Closes the database.</summary>
     public void Dispose() => Close();
 
     private SqliteConnection Connection =>
@@ -283,7 +284,7 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
         return meta;
     }
 
-    // In one statement that touches only what differs: it goes with every change that is committed.
+    // Writes the metadata in one statement that updates only changed rows, because it runs with every append.
     private void PutMeta(LogMeta meta, SqliteTransaction transaction) => Run(
         transaction,
         """

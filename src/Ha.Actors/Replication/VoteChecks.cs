@@ -4,13 +4,32 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
 
-/// <summary>Counting votes. The engine's quorum flag says whether it is worth trying; what is committed rests on this.
-/// </summary>
+/// <summary>The quorum rules for forming an epoch and committing an entry. Safety depends on these counts; the engine's
+/// quorum flag only decides whether a formation is attempted.</summary>
+/// <remarks>
+/// <para>Votes come from the committed configuration, and from the engine's node list only until there is one. The
+/// engine's settings can differ between hosts, and its two-node mode gives both sides of a partition quorum. The
+/// configuration changes by one vote at a time, so old and new majorities overlap (Raft's single-server membership
+/// change).</para>
+/// <para>An epoch needs more than half of all votes. Any two majorities share a node, so each epoch includes a node
+/// that holds all earlier commits.</para>
+/// <para>Exactly half of the votes suffice if every other voter is fenced or has shut down cleanly. This lets one node
+/// of two continue. An entry in such an epoch needs the acknowledgment of every member, so any later majority still
+/// includes a node that holds it.</para>
+/// <para>Less than half never suffices, and a fenced node's vote is never counted for its peers. The fenced node could
+/// reboot and form a second majority with a node that has a stale log, which would lose committed entries.</para>
+/// <para>A node that lost its log is a learner, and its promise does not count. It could otherwise complete a majority
+/// that lacks the entries it once acknowledged. The exception is a formation in which every voter has promised and one
+/// still has its log, because no absent node can then hold more.</para>
+/// <para>A node that cannot write its log may declare itself stopped only if a present voter's log is at least as up to
+/// date. Otherwise the epoch would start without the newest committed entries.</para>
+/// <para>A node that is still joining does not count as cleanly shut down. Otherwise its peer would continue alone
+/// while the joining node is running.</para>
+/// </remarks>
 internal static class VoteChecks
 {
-    /// <summary>Votes of every voter by name: of the committed configuration, or of the engine's node list while there
-    /// is
-    /// none.</summary>
+    /// <summary>Returns the votes of each voter by name, from the committed configuration, or from the engine's node
+    /// list if no nodes are configured yet.</summary>
     public static ValueMap<int> Voters(ReplicaState state) =>
         state.Log.Cib.Configuration.Nodes.Any(node => node.Kind == NodeKind.Member)
             ? state.Log.Cib.Configuration.Nodes
@@ -18,10 +37,10 @@ internal static class VoteChecks
                 .ToValueMap(node => node.Name, node => node.Votes)
             : state.Nodes.ToValueMap(node => state.NameOf(node.NodeId), node => node.Votes);
 
-    /// <summary>More than half of all votes.</summary>
+    /// <summary>Returns the smallest number of votes that is more than half of the total.</summary>
     public static int Quorum(ReplicaState state) => (Total(state) / 2) + 1;
 
-    /// <summary>Votes of these nodes.</summary>
+    /// <summary>Returns the sum of the given nodes' votes.</summary>
     public static int Votes(ReplicaState state, IEnumerable<uint> nodes)
     {
         var votes = 0;
@@ -33,7 +52,7 @@ internal static class VoteChecks
         return votes;
     }
 
-    // These two are asked at each word of each disk, so they build nothing.
+    // VotesOf and Total run for every acknowledgment, so they avoid allocations once nodes are configured.
     private static int VotesOf(ReplicaState state, string name)
     {
         var isConfigured = false;
@@ -61,27 +80,27 @@ internal static class VoteChecks
         return isConfigured ? total : Voters(state).Values.Sum();
     }
 
-    /// <summary>True when these nodes may form an epoch: they have a majority; or exactly half of the votes, and every
-    /// other voter is confirmed harmless. Those may be up again at once: with half of the votes they cannot form
-    /// anything without one of these, so every later epoch knows what this one committed.</summary>
+    /// <summary>Returns true if these nodes may form an epoch: they have a majority, or they have exactly half of the
+    /// votes and all other voters are in the fence basis. The fenced nodes may reboot at once, but their half cannot
+    /// form a majority without one of these nodes, so every later epoch includes this one's commits.</summary>
     public static bool MayForm(ReplicaState state, IReadOnlyCollection<uint> nodes, ValueList<string> fenceBasis)
     {
         var own = Votes(state, nodes);
         return own >= Quorum(state) || (IsHalf(state, own) && Missing(state, nodes, fenceBasis).IsEmpty);
     }
 
-    /// <summary>True when the engine lacks quorum, and every vote that is missing here is vouched for: then it is worth
-    /// trying all the same.</summary>
+    /// <summary>Returns true if there is a fence basis and the members can form an epoch with it. A formation is then
+    /// attempted even if the engine reports no quorum.</summary>
     public static bool IsVouchedFor(ReplicaState state, ValueList<LinkMember> members) =>
         !state.Log.Meta.FenceBasis.IsEmpty
         && MayForm(state, [.. members.Select(member => member.NodeId)], state.Log.Meta.FenceBasis);
 
-    /// <summary>True for at least half of all votes.</summary>
+    /// <summary>Returns true if <paramref name="votes"/> is positive and at least half of the total.</summary>
     public static bool IsHalf(ReplicaState state, int votes) => votes > 0 && votes * 2 >= Total(state);
 
-    /// <summary>Who can be in an epoch, and whose promises do not count: nodes whose disk was lost, and nodes without
-    /// any epoch where others have one (a wiped disk looks like a new one). Every majority that counts is one of disks
-    /// that remember.</summary>
+    /// <summary>Returns the nodes that can take part in an epoch, and the learners among them, whose promises do not
+    /// count. A learner has lost its log, or has never been in an epoch while others have; a wiped disk is
+    /// indistinguishable from a new one.</summary>
     public static (List<uint> Able, ValueList<uint> Learners) WhoCounts(
         ReplicaState state, ImmutableSortedDictionary<uint, ClusterMessage.Status> statuses)
     {
@@ -95,19 +114,21 @@ internal static class VoteChecks
         return (nodes, learners);
     }
 
-    /// <summary>True when all voters are among these, and one of them remembers an epoch: nobody else can know more, so
-    /// they may form one though too many have lost their disks. It holds only for those who have promised: who is here
-    /// and does not answer in the end may be the one that knows.</summary>
+    /// <summary>Returns true if these nodes include every voter and at least one still has its log
+    /// (<paramref name="isKnown"/>). They may then form an epoch even with too many learners, because no absent node
+    /// can hold more. The final check must use the nodes that promised: a node that is present but never promises may
+    /// hold the newest log.</summary>
     public static bool IsEveryone(ReplicaState state, List<uint> nodes, bool isKnown) =>
         isKnown && Missing(state, nodes, []).IsEmpty;
 
-    /// <summary>True when what these members have on disk is committed: a majority of all votes, or, in an epoch that
-    /// rests
-    /// on confirmed fencing, every member.</summary>
+    /// <summary>Returns true if an entry that these nodes have on disk is committed: they have a majority of all votes,
+    /// or they are all the members of the epoch. The second case applies to an epoch that formed with half of the
+    /// votes.</summary>
     public static bool IsCommitted(ReplicaState state, List<uint> persisted, ReplicaPhase.Working working) =>
         Votes(state, persisted) >= Quorum(state) || IsWithAll(state, persisted, working);
 
-    // Before the epoch has begun its members are those that have its base.
+    // Returns true if all members of the epoch have acknowledged. Until the epoch's first entry is committed, its
+    // members are the nodes that adopted the base.
     private static bool IsWithAll(ReplicaState state, List<uint> persisted, ReplicaPhase.Working working)
     {
         if (working.Start is not { } start)
@@ -139,17 +160,17 @@ internal static class VoteChecks
         return false;
     }
 
-    /// <summary>Nodes that left cleanly and did not come back, as the log says to its end: they run nothing. Who is
-    /// joining is no such node, though it has not reported yet.</summary>
+    /// <summary>Returns the nodes that shut down cleanly and have not returned, according to the whole log including
+    /// uncommitted entries. They run no resources. A node that is joining but has not reported yet is
+    /// excluded.</summary>
     public static IEnumerable<string> CleanlyLeft(ReplicaState state) =>
         CommitMachine.BaseState(state).Status.Nodes
             .Where(node => node is { Expected: "down", IsProcessUp: false, Join: "down" })
             .Select(node => node.Name);
 
-    /// <summary>Nodes that cannot write their log and say that they have stopped everything. Their word counts where
-    /// one of these voters has all that they had: an epoch without the log that knows the most would lose what was
-    /// committed.
-    /// </summary>
+    /// <summary>Returns the nodes that cannot write their log and report that they have stopped all resources. A node
+    /// is included only if one of the voters has a log at least as up to date. Otherwise an epoch without that node
+    /// could lose committed entries.</summary>
     public static IEnumerable<string> StoppedWithoutDisk(
         ReplicaState state, ImmutableSortedDictionary<uint, ClusterMessage.Status> statuses, List<uint> voters) =>
         statuses
@@ -161,7 +182,7 @@ internal static class VoteChecks
     private static bool HasAllOf(LogPosition own, LogPosition other) =>
         own.Epoch > other.Epoch || (own.Epoch == other.Epoch && own.Index >= other.Index);
 
-    /// <summary>Voters that are not among these nodes and not known to be harmless.</summary>
+    /// <summary>Returns the voters that are neither among these nodes nor in the fence basis.</summary>
     public static ValueList<string> Missing(ReplicaState state, IEnumerable<uint> nodes, ValueList<string> fenceBasis)
     {
         var names = nodes.Select(state.NameOf).ToHashSet(StringComparer.Ordinal);

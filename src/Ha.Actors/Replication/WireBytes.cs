@@ -5,8 +5,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
 
-/// <summary>The fields of a message one after another: numbers in 8 bytes, the highest first; texts and bytes with
-/// their length in 4, lists with their count.</summary>
+/// <summary>Writes the fields of a message in sequence. Numbers are 8 bytes, big-endian. Strings and byte arrays have a
+/// 4-byte length prefix, and lists a 4-byte count.</summary>
 internal sealed class WireWriter
 {
     private byte[] _bytes = new byte[256];
@@ -72,8 +72,8 @@ internal sealed class WireWriter
     }
 }
 
-/// <summary>Reads what <see cref="WireWriter"/> wrote. After the first thing that is not as it should be all else is
-/// empty, and <see cref="Error"/> says what it was.</summary>
+/// <summary>Reads the format of <see cref="WireWriter"/>. After the first error, all reads return empty values and
+/// <see cref="Error"/> describes that error.</summary>
 internal ref struct WireReader(ReadOnlySpan<byte> bytes)
 {
     private ReadOnlySpan<byte> _left = bytes;
@@ -81,7 +81,7 @@ internal ref struct WireReader(ReadOnlySpan<byte> bytes)
     /// <summary>Reads one item of a list.</summary>
     public delegate T Item<T>(ref WireReader reader);
 
-    /// <summary>What is wrong; empty for nothing.</summary>
+    /// <summary>The first error; empty if there is none.</summary>
     public string Error { get; private set; } = "";
 
     public byte Kind() => Take(1) is [var kind] ? kind : (byte)0;
@@ -125,7 +125,8 @@ internal ref struct WireReader(ReadOnlySpan<byte> bytes)
 
     public ReadOnlyMemory<byte> Bytes() => Take(Length()).ToArray();
 
-    /// <param name="read">Reads an item, which has at least one byte.</param>
+    /// <summary>Reads a list.</summary>
+    /// <param name="read">Reads one item, which must be at least one byte long.</param>
     public ValueList<T> List<T>(Item<T> read)
     {
         var count = Length();
@@ -138,7 +139,7 @@ internal ref struct WireReader(ReadOnlySpan<byte> bytes)
         return Error.Length == 0 ? items.ToValueList() : [];
     }
 
-    /// <summary>Nothing may follow.</summary>
+    /// <summary>Records an error if any bytes remain.</summary>
     public void End()
     {
         if (!_left.IsEmpty)
@@ -153,7 +154,7 @@ internal ref struct WireReader(ReadOnlySpan<byte> bytes)
         _left = [];
     }
 
-    // Never more than there is: a length that lies makes nobody set memory aside.
+    // Reads a length and checks it against the remaining bytes, so that a false length cannot cause a large allocation.
     private int Length()
     {
         var length = Take(4) is { Length: 4 } bytes ? BinaryPrimitives.ReadInt32BigEndian(bytes) : 0;

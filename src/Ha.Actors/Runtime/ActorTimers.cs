@@ -2,15 +2,16 @@ using Akka.Actor;
 
 namespace Ha.Actors.Runtime;
 
-/// <summary>Timers of actors, for delays that were reckoned from a clock: it goes on meanwhile.</summary>
+/// <summary>Timer helpers for actors. A delay computed from a deadline can be negative by the time the timer is
+/// set.</summary>
 public static class ActorTimers
 {
     extension(ITimerScheduler timers)
     {
-        /// <summary>Tells the actor something once, in place of what was to come under the same key.</summary>
-        /// <param name="key">What the timer is called.</param>
-        /// <param name="message">What is told.</param>
-        /// <param name="delay">Now, where it is over already: Akka refuses such a delay, and would end the
+        /// <summary>Schedules a single message to the actor, replacing any pending timer with the same key.</summary>
+        /// <param name="key">The timer's key.</param>
+        /// <param name="message">The message to send.</param>
+        /// <param name="delay">The delay. A negative delay is treated as zero, because Akka would throw and stop the
         /// actor.</param>
         public void After(object key, object message, TimeSpan delay) =>
 #pragma warning disable RS0030 // Here it cannot be negative.

@@ -2,10 +2,10 @@ using Akka.Actor;
 
 namespace Ha.Actors.Runtime;
 
-/// <summary>Calls a function in the turn of whoever tells it something: for the edges, where no actor wants to know.
-/// What is told this way is known there before any actor acts on it.</summary>
-/// <param name="system">Whose actors tell.</param>
-/// <param name="callback">Must be quick, and throw nothing.</param>
+/// <summary>An actor reference that runs a callback synchronously on the sender's thread. It passes events to code
+/// outside the actor system, which sees each event before any actor that is notified later.</summary>
+/// <param name="system">The actor system of the senders.</param>
+/// <param name="callback">Handles a message. It must return quickly and must not throw.</param>
 public sealed class CallbackRef(ActorSystem system, Action<object> callback) : MinimalActorRef
 {
     /// <inheritdoc/>

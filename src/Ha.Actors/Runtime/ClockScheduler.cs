@@ -5,8 +5,8 @@ using Akka.Event;
 
 namespace Ha.Actors.Runtime;
 
-/// <summary>Real time, by the runtime's own timers. Akka's turns a wheel all the time, which costs a few percent of a
-/// core, and is late by ten milliseconds and more.</summary>
+/// <summary>An Akka scheduler based on .NET timers. Akka's default timer wheel ticks constantly, which costs a few
+/// percent of a core, and fires 10 ms or more late.</summary>
 public sealed class ClockScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log), IDisposable
 {
     private readonly long _start = TimeProvider.System.GetTimestamp();
@@ -21,14 +21,14 @@ public sealed class ClockScheduler(Config config, ILoggingAdapter log) : Schedul
     /// <inheritdoc/>
     protected override DateTimeOffset TimeNow => TimeProvider.System.GetUtcNow();
 
-    /// <summary>Nothing happens any more.</summary>
+    /// <summary>Stops all timers from firing.</summary>
     public void Dispose() => _isOver = true;
 
     /// <inheritdoc/>
     protected override void InternalScheduleTellOnce(
         TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable)
     {
-        // A timer would wait for the next tick of the coarse clock.
+        // Deliver at once: a timer would wait for the next tick of the coarse system clock.
         if (delay <= TimeSpan.Zero && !_isOver && cancelable is not { IsCancellationRequested: true })
         {
             receiver.Tell(message, sender);
@@ -65,13 +65,14 @@ public sealed class ClockScheduler(Config config, ILoggingAdapter log) : Schedul
     private void Start(TimeSpan delay, TimeSpan? interval, Action callback, ICancelable? cancelable) =>
         new ClockTimer(this, delay, interval, callback).Start(cancelable);
 
-    // A running timer holds its state, and the state holds the timer: one that nobody else keeps would be collected,
-    // and never fire.
+    // A running Timer references its state object, and this object references the Timer. Without that cycle, an
+    // otherwise unreferenced Timer would be garbage collected and never fire.
     private sealed class ClockTimer
     {
         private static readonly TimeSpan s_leastWait = TimeSpan.FromMilliseconds(1);
 
-        // What waits for long may be so late: a timer that fires early fires twice, and wakes three threads each time.
+        // Waits of at least s_longWait are extended by s_allowance. A timer that fires early must be set again, and
+        // each firing wakes three threads.
         private static readonly TimeSpan s_longWait = TimeSpan.FromSeconds(1);
         private static readonly TimeSpan s_allowance = TimeSpan.FromMilliseconds(5);
 
@@ -102,7 +103,7 @@ public sealed class ClockScheduler(Config config, ILoggingAdapter log) : Schedul
             Wait();
         }
 
-        // The runtime's timers go by a coarse clock, and can be some milliseconds early: the rest is waited for.
+        // .NET timers use a coarse clock and can fire a few milliseconds early. In that case, wait for the remainder.
         private void Fire()
         {
             if (_scheduler._isOver)
@@ -139,7 +140,7 @@ public sealed class ClockScheduler(Config config, ILoggingAdapter log) : Schedul
             }
             catch (ObjectDisposedException)
             {
-                // It was cancelled meanwhile.
+                // The timer was canceled concurrently.
             }
         }
     }

@@ -4,11 +4,12 @@ using Akka.Serialization;
 
 namespace Ha.Actors.Runtime;
 
-/// <summary>Stands where Akka has serializers that make objects of any type from what comes: it makes none.</summary>
-/// <param name="system">Whose it is.</param>
+/// <summary>Replaces Akka's default serializers, which can instantiate arbitrary types from network input. This
+/// serializer always throws.</summary>
+/// <param name="system">The owning actor system.</param>
 public sealed class RefusingSerializer(ExtendedActorSystem system) : Serializer(system)
 {
-    /// <summary>As Akka makes one that has settings.</summary>
+    /// <summary>The constructor that Akka calls for a serializer that has a settings section.</summary>
     public RefusingSerializer(ExtendedActorSystem system, Config settings)
         : this(system) => _ = settings;
 

@@ -6,13 +6,14 @@ using Akka.Dispatch.MessageQueues;
 
 namespace Ha.Actors.Runtime;
 
-/// <summary>A message that is read before all others.</summary>
+/// <summary>Marks a message that an actor processes before all non-urgent messages.</summary>
 public interface IUrgent;
 
-/// <summary>The mailbox of every actor: urgent messages first, and room for a burst of everything that a large cluster
-/// says at once. More is a bug, and ends the actor. Whoever sends never waits.</summary>
-/// <param name="settings">Of the actor system.</param>
-/// <param name="config">The mailbox's own section: <c>mailbox-capacity</c>, for each of the two lanes.</param>
+/// <summary>The mailbox of every actor. It delivers urgent messages first and never blocks a sender. Its capacity
+/// covers the largest burst from a large cluster, so an overflow is a bug and kills the actor.</summary>
+/// <param name="settings">The actor system's settings.</param>
+/// <param name="config">The mailbox's configuration section. <c>mailbox-capacity</c> applies to each of the two
+/// queues.</param>
 public sealed class UrgentFirstMailbox(Settings settings, Config config)
     : MailboxType(settings, config), IProducesMessageQueue<UrgentFirstQueue>
 {
@@ -22,9 +23,9 @@ public sealed class UrgentFirstMailbox(Settings settings, Config config)
     public override IMessageQueue Create(IActorRef owner, ActorSystem system) => new UrgentFirstQueue(_capacity);
 }
 
-/// <summary>Two lanes, each in the order of arrival. Akka's own actors take only what it calls unbounded: nobody waits
-/// until there is room.</summary>
-/// <param name="capacity">Messages in each.</param>
+/// <summary>Two FIFO queues, one for urgent messages and one for the rest. The queue declares itself unbounded because
+/// Akka's system actors require that; it is true in the sense that a sender never blocks.</summary>
+/// <param name="capacity">The maximum number of messages in each queue.</param>
 public sealed class UrgentFirstQueue(int capacity) : IMessageQueue, IUnboundedMessageQueueSemantics
 {
     private readonly ConcurrentQueue<Envelope> _urgent = new();

@@ -3,14 +3,14 @@ using Ha.Policy;
 
 namespace Ha.Actors.Transition;
 
-/// <summary>How many of the operations that are ready may begin now: the cluster's batch-limit, node-action-limit, and
-/// the live migrations that a node takes part in. What is left begins when one of those that run has ended.</summary>
+/// <summary>Limits how many ready operations start at once, according to batch-limit, node-action-limit and
+/// migration-limit. The rest start when a running operation finishes.</summary>
 public static class LimitStage
 {
-    /// <summary>Those that begin, in their order.</summary>
-    /// <param name="operations">What is ready.</param>
-    /// <param name="graph">The limits.</param>
-    /// <param name="cib">What is under way.</param>
+    /// <summary>Returns the operations that fit within the limits, in their original order.</summary>
+    /// <param name="operations">The operations that are ready.</param>
+    /// <param name="graph">The graph, which carries the limits.</param>
+    /// <param name="cib">The CIB, which shows the pending operations.</param>
     public static List<GraphAction> Within(IEnumerable<GraphAction> operations, TransitionGraph graph, Cib cib)
     {
         if (!graph.HasLimits)

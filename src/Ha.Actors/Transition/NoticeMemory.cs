@@ -4,39 +4,41 @@ using Ha.Policy;
 
 namespace Ha.Actors.Transition;
 
-/// <summary>Which instances of a clone have been told what is about to happen, and whom it is owed to hear what
-/// happened. A plan says so only as long as the step itself is in it; this remembers it beyond that, until the cluster
-/// has settled. It lives with the coordinator: who takes over tells anew what is about to happen.</summary>
+/// <summary>Tracks clone notifications across plans: which pre-notifications were sent and which post-notifications are
+/// outstanding. A plan contains a notification only while it contains the related action, so this state is needed until
+/// the cluster is idle. Only the coordinator holds it, and a new coordinator sends the pre-notifications
+/// again.</summary>
 public sealed record NoticeMemory
 {
     private const string Notify = "notify";
     private const string Promoted = "notify_promote_uname";
 
-    /// <summary>Nobody was told anything.</summary>
+    /// <summary>The state in which no notification has been sent.</summary>
     public static NoticeMemory Empty { get; } = new();
 
-    /// <summary>Calls before a step that were sent, by what they said.</summary>
+    /// <summary>The pre-notifications that were sent, identified by action, node and notify variables.</summary>
     private ImmutableHashSet<string> Told { get; init; } = [];
 
-    /// <summary>Steps that were begun and are not known to have ended, by key and node.</summary>
+    /// <summary>The actions that were started and are not known to have finished, by resource, key and node.</summary>
     private ImmutableHashSet<string> Begun { get; init; } = [];
 
-    /// <summary>Calls after steps, by key and node.</summary>
+    /// <summary>The post-notifications that wait for their actions to finish, by resource, key and node.</summary>
     private ImmutableSortedDictionary<string, OwedNotice> Owed { get; init; } =
         ImmutableSortedDictionary.Create<string, OwedNotice>(StringComparer.Ordinal);
 
-    /// <summary>By resource, who was what and who was to become what when its present promotion was first planned.
-    /// </summary>
+    /// <summary>For each resource, the notify variables from the first plan that contained its current
+    /// promotion.</summary>
     private ImmutableSortedDictionary<string, ValueMap<string>> First { get; init; } =
         ImmutableSortedDictionary.Create<string, ValueMap<string>>(StringComparer.Ordinal);
 
-    /// <summary>Calls whose steps have ended, in order of key and node; each is to be sent once.</summary>
+    /// <summary>The post-notifications whose actions have finished. Each must be sent once.</summary>
     public ImmutableList<GraphAction> Due { get; private init; } = [];
 
-    /// <summary>Nobody is owed anything.</summary>
+    /// <summary>True if no post-notification is pending or due.</summary>
     public bool IsEmpty => Owed.IsEmpty && Due.IsEmpty;
 
-    /// <summary>Takes in what a plan and the state behind it say: steps that ended make calls due.</summary>
+    /// <summary>Updates the state from a new plan and its CIB. A post-notification becomes due when its actions have
+    /// finished.</summary>
     public NoticeMemory Follow(Plan plan, Cib cib)
     {
         var notices = plan.Graph.Actions
@@ -77,7 +79,8 @@ public sealed record NoticeMemory
             }
         }
 
-        // Who is told of a step that is over is told of the next one afresh.
+        // When an action on a resource finishes, forget that resource's pre-notifications, so that they are sent again
+        // before its next action.
         var over = ended.Select(NameIn).ToHashSet(StringComparer.Ordinal);
         return this with
         {
@@ -89,9 +92,9 @@ public sealed record NoticeMemory
         };
     }
 
-    /// <summary>A call about a promotion, with the words of the plan in which that was new. Agents read from them
-    /// whether a primary recovers in place or another takes over, and the demotion is no longer planned by then.
-    /// </summary>
+    /// <summary>Gives a promote notification the variables of the plan in which the promotion first appeared. Agents
+    /// use them to distinguish recovery in place from a switchover, and later plans no longer contain the
+    /// demote.</summary>
     public GraphAction Worded(GraphAction action) =>
         action.Task == Notify && action.Meta.GetValueOrDefault("notify_operation") == "promote"
         && First.TryGetValue(Bare(action.ResourceId), out var words)
@@ -121,26 +124,28 @@ public sealed record NoticeMemory
     private static bool IsOfWhom(string name) => name.StartsWith("notify_", StringComparison.Ordinal)
         && (name.EndsWith("_uname", StringComparison.Ordinal) || name.EndsWith("_resource", StringComparison.Ordinal));
 
-    /// <summary>True for a call that was made and answered: what waits for it need not wait any more.</summary>
+    /// <summary>Returns true for a pre-notification that was sent and has finished, so the actions that depend on it
+    /// may proceed.</summary>
     public bool IsPassed(GraphAction action) =>
         action is { Kind: ActionKind.Operation, Task: Notify, Hold: "" } && IsBefore(action)
         && Told.Contains(WordOf(action));
 
-    /// <summary>True for a call that is not to be made out of the plan: those after steps are made when the steps have
-    /// ended, and those before when there is a step to come.</summary>
+    /// <summary>Returns true for a notification that must not be sent directly from the plan. Post-notifications are
+    /// sent through <see cref="Due"/>, and pre-notifications only if the plan has an operation for the
+    /// resource.</summary>
     public static bool IsLeftOut(GraphAction action, Plan plan) =>
         action is { Kind: ActionKind.Operation, Task: Notify }
         && (!IsBefore(action) || !plan.Graph.Actions.Any(step => step.Kind == ActionKind.Operation && IsStep(step)
             && step.Interval == TimeSpan.Zero && Bare(step.ResourceId) == Bare(action.ResourceId)));
 
-    /// <summary>True for a step that must wait until instances of the same resource have heard of what happened before.
-    /// </summary>
+    /// <summary>Returns true if an operation must wait because notifications for its resource are due or still
+    /// running.</summary>
     public bool IsHeld(GraphAction action, Cib cib) =>
         action is { Kind: ActionKind.Operation, Task: not Notify }
         && (Due.Any(call => Bare(call.ResourceId) == Bare(action.ResourceId))
             || IsTelling(cib, Bare(action.ResourceId)));
 
-    /// <summary>These actions begin.</summary>
+    /// <summary>Records that these actions have been started.</summary>
     public NoticeMemory Begin(IReadOnlyCollection<GraphAction> actions)
     {
         if (actions.Count == 0)
@@ -158,7 +163,7 @@ public sealed record NoticeMemory
         };
     }
 
-    // The real steps that a call comes after.
+    // Returns the real actions that a notification depends on, following inputs through pseudo-actions.
     private static ImmutableHashSet<string> Steps(TransitionGraph graph, GraphAction notice)
     {
         var steps = ImmutableHashSet.CreateBuilder<string>(StringComparer.Ordinal);
@@ -198,7 +203,7 @@ public sealed record NoticeMemory
     private static bool IsThere(Cib cib, string node) =>
         cib.Status.Find(node) is { IsMember: true, IsProcessUp: true, Join: "member" };
 
-    // Who takes the cluster's hands off a resource means its agent's notifications, too.
+    // Maintenance mode also suppresses a resource's notifications.
     private static bool IsUnmanaged(Cib cib, GraphAction call) =>
         HandsOffChecks.IsUnmanaged(cib, call.ResourceId, call.Node);
 
@@ -219,8 +224,8 @@ public sealed record NoticeMemory
     }
 }
 
-/// <summary>A call that is to be made when some steps have ended.</summary>
-/// <param name="Call">The call, with the words of the plan that had all those steps.</param>
-/// <param name="Steps">Those that are still planned or under way.</param>
-/// <param name="HasHappened">Some step has ended: there is something to tell.</param>
+/// <summary>A post-notification that waits for its actions to finish.</summary>
+/// <param name="Call">The notification, with the variables of the plan in which it first appeared.</param>
+/// <param name="Steps">The actions that are still planned or running.</param>
+/// <param name="HasHappened">True if at least one action has finished, so there is something to report.</param>
 internal sealed record OwedNotice(GraphAction Call, ImmutableHashSet<string> Steps, bool HasHappened);

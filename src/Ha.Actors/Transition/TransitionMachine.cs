@@ -5,23 +5,34 @@ using Ha.Policy;
 
 namespace Ha.Actors.Transition;
 
-/// <summary>Which actions of a plan go now, as changes. There is no transition to be kept beside the log: what was
-/// done is
-/// in the CIB, so the next plan no longer has it, and what waited for it is ready there. Nothing has to be drained
-/// before
-/// something urgent can begin.</summary>
+/// <summary>Converts the ready actions of a plan into CIB changes. Pure functions.</summary>
+/// <remarks>
+/// <para>Unlike Pacemaker, the coordinator keeps no transition graph in progress. Finished actions are in the CIB, so
+/// the next plan omits them and their dependents become ready. There is no transition to abort or to lose in a
+/// coordinator failover, and urgent work never waits for one to drain.</para>
+/// <para>An action is proposed only when all its inputs are done. This is what makes a start wait for the stop on the
+/// old node, or for that node's fencing.</para>
+/// <para>Operations are proposed as intents and run only after the commit. A running operation is therefore a pending
+/// entry in the CIB, and every later plan accounts for it.</para>
+/// <para>A batch has at most one non-recurring operation per resource and node, because the CIB rejects the whole
+/// intent if a second one is pending.</para>
+/// <para>Each operation gets a unique transition key, which includes the commit index. Otherwise a late result could be
+/// credited to a different operation, or an executor could drop an operation as a duplicate.</para>
+/// <para>A fencing request carries the target's state as the scheduler saw it, and the CIB rejects the request if that
+/// state has changed. Otherwise a node could be fenced after it has rejoined or its failures were cleared. No request
+/// is made while one is pending or during the retry backoff.</para>
+/// </remarks>
 public static class TransitionMachine
 {
-    /// <summary>The changes that set going whatever is ready: all operations in one, so that they are committed
-    /// together.
-    /// </summary>
+    /// <summary>Returns the changes that start all ready actions. All operations go into one intent, so that they are
+    /// committed together.</summary>
     /// <param name="plan">The plan for exactly this CIB.</param>
     /// <param name="cib">The committed state.</param>
-    /// <param name="transition">Name of the transition, for keys.</param>
-    /// <param name="index">Index of the last committed entry: makes keys unique.</param>
-    /// <param name="self">The coordinator's name.</param>
-    /// <param name="now">Seconds since 1970.</param>
-    /// <param name="memory">Who was told what so far; it follows.</param>
+    /// <param name="transition">The name of the transition, used in keys.</param>
+    /// <param name="index">The index of the last committed entry, which makes the keys unique.</param>
+    /// <param name="self">The name of the coordinator.</param>
+    /// <param name="now">The cluster time in Unix seconds.</param>
+    /// <param name="memory">The state of clone notifications, which this method updates.</param>
     public static ValueList<CibChange> Next(
         Plan plan, Cib cib, string transition, long index, string self, long now, ref NoticeMemory memory)
     {
@@ -38,7 +49,7 @@ public static class TransitionMachine
             changes.AddRange(ChangesOf(action, cib, transition, self, now));
         }
 
-        // One of each resource and node at a time: the rest comes with the plan after it.
+        // Start only one non-recurring operation per resource and node. The others follow in later plans.
         var operations = told.Due
             .Where(call => !IsUnderWay(cib, call))
             .Concat(ready.Where(action => action.Kind == ActionKind.Operation))
@@ -56,8 +67,8 @@ public static class TransitionMachine
         return changes.ToValueList();
     }
 
-    // A notice was numbered in the plan that it came from, and this one may have given the number to something else; a
-    // node takes two operations of one number for the same.
+    // Gives each action a unique number. A post-notification keeps its number from an earlier plan, which this plan may
+    // have reused, and an executor would treat the two operations as one.
     private static IEnumerable<(GraphAction Action, int Number)> Numbered(List<GraphAction> actions)
     {
         var used = new HashSet<int>();
@@ -72,8 +83,8 @@ public static class TransitionMachine
         cib.Status.Find(action.Node)?.History.Any(history => history.ResourceId == action.ResourceId
             && history.Entries.Any(entry => entry is { Status: OperationStatus.Pending, Interval.Ticks: 0 })) ?? true;
 
-    // A monitor is cancelled by a change that stands in the log before the intents of the same batch: what comes after
-    // it need not wait for a plan of its own.
+    // Returns the ready actions, including those that wait only for a monitor's cancellation. The cancellation precedes
+    // the intents of the same batch in the log, so they need no separate plan.
     private static IEnumerable<GraphAction> Ready(Plan plan, NoticeMemory told)
     {
         var first = plan.Graph.Ready(told.IsPassed).ToList();

@@ -1,43 +1,43 @@
 namespace Ha.Api.Replies;
 
-/// <summary>An event as a webhook gets it. Schema ha/alert/1; it only grows.</summary>
+/// <summary>The JSON body of a webhook notification. Schema ha/alert/1; fields may be added but not removed.</summary>
 internal sealed record AlertReply
 {
     public string Schema { get; init; } = "ha/alert/1";
 
-    /// <summary>The same one where it comes twice.</summary>
+    /// <summary>An ID for deduplication: a repeated delivery has the same ID.</summary>
     public required string Id { get; init; }
 
     public required string Cluster { get; init; }
 
-    /// <summary>UTC, ISO 8601, milliseconds.</summary>
+    /// <summary>The time of the event in ISO 8601 format (UTC, with milliseconds).</summary>
     public required string At { get; init; }
 
-    /// <summary>node, fencing, resource or attribute.</summary>
+    /// <summary>The event kind: node, fencing, resource or attribute.</summary>
     public required string Kind { get; init; }
 
     public required string Node { get; init; }
 
-    /// <summary>One sentence.</summary>
+    /// <summary>A one-line description of the event.</summary>
     public required string Text { get; init; }
 
-    /// <summary>What a program finds in its environment, by its name without CRM_alert_.</summary>
+    /// <summary>The event's alert agent variables, keyed by name without the CRM_alert_ prefix.</summary>
     public required IReadOnlyDictionary<string, string> Details { get; init; }
 
-    /// <summary>The command that says more.</summary>
+    /// <summary>The command that shows details on the event.</summary>
     public required string Next { get; init; }
 }
 
-/// <summary>How receivers of alerts took a test. Schema ha/alerts-test/1.</summary>
+/// <summary>The result of <c>ha alerts test</c>. Schema ha/alerts-test/1.</summary>
 internal sealed record AlertTestReply
 {
     public string Schema { get; init; } = "ha/alerts-test/1";
 
-    /// <summary>The host that told them.</summary>
+    /// <summary>The host that sent the test alerts.</summary>
     public required string From { get; init; }
 
     public required IReadOnlyList<AlertTestResultReply> Results { get; init; }
 }
 
-/// <summary>How one took it; the trouble is empty where it did.</summary>
+/// <summary>The test result for one recipient. <c>Trouble</c> is the error, or empty on success.</summary>
 internal sealed record AlertTestResultReply(string Alert, string Recipient, string Trouble);

@@ -1,17 +1,17 @@
 namespace Ha.Api.Replies;
 
-/// <summary>Who asks, and what he may. Schema ha/access/1.</summary>
+/// <summary>The caller's name and role. Schema ha/access/1.</summary>
 internal sealed record AccessReply
 {
     public string Schema { get; init; } = "ha/access/1";
 
     public required string Name { get; init; }
 
-    /// <summary>viewer, operator or admin.</summary>
+    /// <summary>The role: viewer, operator or admin.</summary>
     public required string Role { get; init; }
 }
 
-/// <summary>The cluster file that is current. Schema ha/file/1.</summary>
+/// <summary>The current configuration file. Schema ha/file/1.</summary>
 internal sealed record ClusterFileReply
 {
     public string Schema { get; init; } = "ha/file/1";
@@ -21,37 +21,37 @@ internal sealed record ClusterFileReply
     public required string Text { get; init; }
 }
 
-/// <summary>The last rehearsal that somebody asked this node for. Schema ha/rehearsals/1.</summary>
+/// <summary>The state of the last failure simulation requested from this node. Schema ha/rehearsals/1.</summary>
 internal sealed record RehearsalStateReply
 {
     public string Schema { get; init; } = "ha/rehearsals/1";
 
-    /// <summary>One is under way.</summary>
+    /// <summary>True while a simulation is running.</summary>
     public required bool Running { get; init; }
 
-    /// <summary>Revision of the configuration that it is about; 0 where there was none.</summary>
+    /// <summary>The simulated configuration revision, or 0 if no simulation has been started.</summary>
     public required long Revision { get; init; }
 
-    /// <summary>Why it came to nothing; empty otherwise.</summary>
+    /// <summary>The error if the simulation failed; otherwise empty.</summary>
     public required string Trouble { get; init; }
 
-    /// <summary>What it found; left out until it is done.</summary>
+    /// <summary>The simulation's report, omitted until it has finished.</summary>
     public RehearsalReply? Report { get; init; }
 }
 
-/// <summary>Where the page is. Schema ha/web/1.</summary>
+/// <summary>How to reach the web UI. Schema ha/web/1.</summary>
 internal sealed record WebReply
 {
     public string Schema { get; init; } = "ha/web/1";
 
-    /// <summary>Good once; empty where only the fingerprint was asked for.</summary>
+    /// <summary>A single-use sign-in URL; empty if only the fingerprint was requested.</summary>
     public string Address { get; init; } = "";
 
-    /// <summary>Of the certificate that this node shows; empty for none.</summary>
+    /// <summary>The fingerprint of this node's TLS certificate; empty if it has none.</summary>
     public string Fingerprint { get; init; } = "";
 }
 
-/// <summary>Tokens for the page of this host. Schema ha/tokens/1.</summary>
+/// <summary>The sign-in tokens for this host's web UI. Schema ha/tokens/1.</summary>
 internal sealed record TokensReply
 {
     public string Schema { get; init; } = "ha/tokens/1";
@@ -59,19 +59,19 @@ internal sealed record TokensReply
     public required IReadOnlyList<TokenReply> Tokens { get; init; }
 }
 
-/// <summary>One of them. Schema ha/token/1.</summary>
+/// <summary>One sign-in token for the web UI. Schema ha/token/1.</summary>
 internal sealed record TokenReply
 {
     public string Schema { get; init; } = "ha/token/1";
 
     public required string Name { get; init; }
 
-    /// <summary>viewer, operator or admin.</summary>
+    /// <summary>The role: viewer, operator or admin.</summary>
     public required string Role { get; init; }
 
-    /// <summary>Until when it is good: UTC, ISO 8601.</summary>
+    /// <summary>The expiry time in ISO 8601 format (UTC).</summary>
     public required string Until { get; init; }
 
-    /// <summary>The token itself, shown once, when it is made.</summary>
+    /// <summary>The secret token value, returned only when the token is created.</summary>
     public string? Token { get; init; }
 }

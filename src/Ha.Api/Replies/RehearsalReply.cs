@@ -1,11 +1,11 @@
 namespace Ha.Api.Replies;
 
-/// <summary>What a rehearsal found. Schema ha/rehearse/1. Lengths of time are in seconds.</summary>
+/// <summary>The report of a failure simulation. Schema ha/rehearse/1. Durations are in seconds.</summary>
 internal sealed record RehearsalReply
 {
     public string Schema { get; init; } = "ha/rehearse/1";
 
-    /// <summary>The cluster file; empty for a seed of the simulated clusters.</summary>
+    /// <summary>The configuration file; empty if the cluster was generated from a seed.</summary>
     public required string File { get; init; }
 
     public required IReadOnlyList<string> Nodes { get; init; }
@@ -16,7 +16,7 @@ internal sealed record RehearsalReply
 
     public required double SimulatedHours { get; init; }
 
-    /// <summary>After how long a lost node is noticed.</summary>
+    /// <summary>The time it takes to detect a node failure.</summary>
     public required double DetectionTime { get; init; }
 
     public required IReadOnlyList<OutageReply> ByFault { get; init; }
@@ -25,40 +25,40 @@ internal sealed record RehearsalReply
 
     public required IReadOnlyList<SecondFailureReply> SecondFailures { get; init; }
 
-    /// <summary>Resources that did not run even before any fault.</summary>
+    /// <summary>Resources that did not run even before any fault was injected.</summary>
     public required IReadOnlyList<string> NeverRan { get; init; }
 
     public required IReadOnlyList<AdviceReply> Advice { get; init; }
 
-    /// <summary>Faults of the program itself, by seed; empty as it should be.</summary>
+    /// <summary>Bugs in ha itself that the simulation exposed, by seed. Normally empty.</summary>
     public required IReadOnlyList<string> Problems { get; init; }
 }
 
-/// <summary>Outages that have something in common.</summary>
+/// <summary>Outage statistics for one kind of fault or one resource.</summary>
 internal sealed record OutageReply(
     string Name, int Runs, double Median, double Worst, int WorstSeed, int NotRecovered, int NotRecoveredSeed,
     IReadOnlyList<string> Why);
 
-/// <summary>What the loss of a second node does.</summary>
+/// <summary>The effect of a second node failing after the first.</summary>
 internal sealed record SecondFailureReply(
     string First, string Second, double Worst, IReadOnlyList<string> Down, string Why, int Seed);
 
-/// <summary>A weak point.</summary>
+/// <summary>A weakness in the configuration, with a suggested remedy.</summary>
 internal sealed record AdviceReply(string Code, string Subject, string Text, string Remedy);
 
-/// <summary>One run, told. Schema ha/rehearsal/1.</summary>
+/// <summary>The detailed account of one simulation run. Schema ha/rehearsal/1.</summary>
 internal sealed record RehearsalRunReply
 {
     public string Schema { get; init; } = "ha/rehearsal/1";
 
     public required int Seed { get; init; }
 
-    /// <summary>What was done to the cluster.</summary>
+    /// <summary>The injected fault.</summary>
     public required string Fault { get; init; }
 
-    /// <summary>What went wrong; empty when all recovered.</summary>
+    /// <summary>What went wrong; empty if everything recovered.</summary>
     public required string Problem { get; init; }
 
-    /// <summary>What happened, a line for each thing, a column for each node.</summary>
+    /// <summary>A timeline of the run, with one line for each event and one column for each node.</summary>
     public required string Story { get; init; }
 }

@@ -3,176 +3,177 @@ using System.Text.Json.Serialization;
 
 namespace Ha.Api.Replies;
 
-/// <summary>How the cluster is, as `ha status` shows it. Schema ha/status/1; it only grows.</summary>
+/// <summary>The cluster status shown by <c>ha status</c>. Schema ha/status/1; fields may be added but not
+/// removed.</summary>
 internal sealed record StatusReply
 {
     public string Schema { get; init; } = "ha/status/1";
 
     public required string Cluster { get; init; }
 
-    /// <summary>HEALTHY, DEGRADED, DOWN or UNKNOWN.</summary>
+    /// <summary>The overall health: HEALTHY, DEGRADED, DOWN or UNKNOWN.</summary>
     public required string State { get; init; }
 
-    /// <summary>Name of the node that answers.</summary>
+    /// <summary>The name of the responding node.</summary>
     public required string Node { get; init; }
 
     public required bool Quorate { get; init; }
 
-    /// <summary>Name of the coordinator; empty when there is none.</summary>
+    /// <summary>The coordinator's name; empty if there is none.</summary>
     public required string Coordinator { get; init; }
 
     public required bool FencingEnabled { get; init; }
 
     public required long Revision { get; init; }
 
-    /// <summary>0 when this node is in no active epoch.</summary>
+    /// <summary>The current epoch number, or 0 if this node is not in an active epoch.</summary>
     public required long Epoch { get; init; }
 
-    /// <summary>What a person should look at, worst first.</summary>
+    /// <summary>Problems that need the administrator's attention, most severe first.</summary>
     public required IReadOnlyList<AttentionReply> Attention { get; init; }
 
     public required IReadOnlyList<NodeReply> Nodes { get; init; }
 
     public required IReadOnlyList<ResourceReply> Resources { get; init; }
 
-    /// <summary>How many nodes work, drained ones and those in maintenance among them.</summary>
+    /// <summary>The number of online nodes, including those that are drained or in maintenance mode.</summary>
     public int NodesOnline { get; init; }
 
-    /// <summary>How many nodes there are.</summary>
+    /// <summary>The total number of nodes.</summary>
     public int NodesTotal { get; init; }
 
-    /// <summary>How the last transition is doing, in words.</summary>
+    /// <summary>A description of the latest transition's progress.</summary>
     public required string Transition { get; init; }
 
-    /// <summary>Ask with this for a status that differs.</summary>
+    /// <summary>Pass this value as the <c>after</c> query parameter to long-poll for the next status change.</summary>
     public string Token { get; init; } = "";
 }
 
-/// <summary>One thing to look at, and the command that helps.</summary>
+/// <summary>A problem, and the command to run next.</summary>
 internal sealed record AttentionReply(string Text, string Next);
 
-/// <summary>A node in `ha status`.</summary>
+/// <summary>A node in <c>ha status</c>.</summary>
 internal sealed record NodeReply
 {
     public required string Name { get; init; }
 
-    /// <summary>online, drained, maintenance, pending, stopping, offline, unclean; unseen where this node has no
-    /// epoch and the engine does not show it.</summary>
+    /// <summary>The node's state: online, drained, maintenance, pending, stopping, offline or unclean. It is unseen if
+    /// the responding node has no active epoch and the cluster engine cannot reach the node.</summary>
     public required string State { get; init; }
 
     public required bool Coordinator { get; init; }
 
-    /// <summary>How many resource instances run there.</summary>
+    /// <summary>The number of resource instances running on the node.</summary>
     public required int Tasks { get; init; }
 
     public required string Note { get; init; }
 
-    /// <summary>The build of ha that it runs; empty where it is not known.</summary>
+    /// <summary>The ha version that the node runs; empty if unknown.</summary>
     public string Version { get; init; } = "";
 }
 
-/// <summary>A resource in `ha status`, with its members or instances.</summary>
+/// <summary>A resource in <c>ha status</c>, with its group members or clone instances.</summary>
 internal sealed record ResourceReply
 {
     public required string Id { get; init; }
 
-    /// <summary>primitive, group, clone, bundle, fencing.</summary>
+    /// <summary>The resource kind: primitive, group, clone, bundle or fencing.</summary>
     public required string Kind { get; init; }
 
     public required string Agent { get; init; }
 
-    /// <summary>started, stopped, promoted, failed, blocked, starting, stopping, promoting, demoting, partial.
-    /// </summary>
+    /// <summary>The resource's state: started, stopped, promoted, failed, blocked, starting, stopping, promoting,
+    /// demoting or partial.</summary>
     public required string State { get; init; }
 
     public required IReadOnlyList<string> On { get; init; }
 
-    /// <summary>Those of the nodes where it is promoted.</summary>
+    /// <summary>The nodes on which the resource is promoted.</summary>
     public IReadOnlyList<string> PromotedOn { get; init; } = [];
 
-    /// <summary>Seconds since the last change; null when unknown.</summary>
+    /// <summary>Seconds since the resource's last state change; null if unknown.</summary>
     public long? SinceSeconds { get; init; }
 
     public required string Failures { get; init; }
 
-    /// <summary>Cause code where it does not run as wanted; empty otherwise.</summary>
+    /// <summary>The cause code if the resource is not in its desired state; otherwise empty.</summary>
     public string Cause { get; init; } = "";
 
     public IReadOnlyList<ResourceReply> Members { get; init; } = [];
 
-    /// <summary>What its processes on the host that answers use; only where it was asked for, and known.</summary>
+    /// <summary>The CPU and memory usage on the responding host; present only if requested and known.</summary>
     public UsageReply? Usage { get; init; }
 }
 
-/// <summary>What the processes of a resource use on one host.</summary>
+/// <summary>The CPU and memory usage of a resource's processes on one host.</summary>
 internal sealed record UsageReply(
     string On, int Processes, long MemoryBytes, double ProcessorSeconds, double AgeSeconds);
 
-/// <summary>Why a resource is where it is. Schema ha/why/1.</summary>
+/// <summary>The explanation of a resource's placement, shown by <c>ha why</c>. Schema ha/why/1.</summary>
 internal sealed record WhyReply
 {
     public string Schema { get; init; } = "ha/why/1";
 
     public required string Resource { get; init; }
 
-    /// <summary>The moment of the past that this is about; left out for now.</summary>
+    /// <summary>The past time that is explained; omitted for the current state.</summary>
     public string? At { get; init; }
 
-    /// <summary>The answer in one sentence.</summary>
+    /// <summary>A one-sentence explanation.</summary>
     public required string Answer { get; init; }
 
-    /// <summary>The cause codes, the true one first.</summary>
+    /// <summary>The causes, with the decisive cause first.</summary>
     public required IReadOnlyList<CauseReply> Causes { get; init; }
 
-    /// <summary>Nodes with their total scores.</summary>
+    /// <summary>The resource's score on each node.</summary>
     public required IReadOnlyList<NodeScoreReply> Scores { get; init; }
 
-    /// <summary>What is to be done with it, and what that waits for.</summary>
+    /// <summary>The actions planned for the resource, and what they are waiting for.</summary>
     public IReadOnlyList<StepReply> Steps { get; init; } = [];
 
-    /// <summary>When a rule of hours, days or dates next says something else; left out where none does.</summary>
+    /// <summary>The next time a date or time rule changes its result; omitted if none will.</summary>
     public RuleTurnReply? NextRule { get; init; }
 
-    /// <summary>What happened lately, oldest first.</summary>
+    /// <summary>Recent events, oldest first.</summary>
     public required IReadOnlyList<string> History { get; init; }
 
-    /// <summary>Commands that help.</summary>
+    /// <summary>Suggested commands.</summary>
     public required IReadOnlyList<string> Next { get; init; }
 }
 
-/// <summary>A rule that turns by itself: the constraint or block that has it, and whether it holds from then on.
-/// </summary>
+/// <summary>The next change of a time-based rule: when it occurs, the constraint or block containing the rule, and
+/// whether the rule is true afterward.</summary>
 internal sealed record RuleTurnReply(string At, string Id, bool Holds, string Source);
 
-/// <summary>One cause.</summary>
+/// <summary>One cause in an explanation, with its source location in the configuration.</summary>
 internal sealed record CauseReply(string Code, string Node, string Text, string Source);
 
-/// <summary>The score of one node, and its parts.</summary>
+/// <summary>A resource's total score on one node, and its components.</summary>
 internal sealed record NodeScoreReply(string Node, string Total, IReadOnlyList<ScorePartReply> Parts);
 
-/// <summary>One part of a score.</summary>
+/// <summary>One component of a score.</summary>
 internal sealed record ScorePartReply(string Code, string Score, string Text, string Source);
 
-/// <summary>Events. Schema ha/events/1.</summary>
+/// <summary>A list of cluster events. Schema ha/events/1.</summary>
 internal sealed record EventsReply
 {
     public string Schema { get; init; } = "ha/events/1";
 
     public required IReadOnlyList<EventReply> Events { get; init; }
 
-    /// <summary>Ask with this number for what comes later.</summary>
+    /// <summary>Pass this number as the <c>after</c> query parameter to get subsequent events.</summary>
     public required long Last { get; init; }
 
-    /// <summary>Why older events may be missing; null when all are here.</summary>
+    /// <summary>Why older events may be missing; null if the list is complete.</summary>
     public string? Trouble { get; init; }
 }
 
-/// <summary>One event.</summary>
+/// <summary>One cluster event.</summary>
 internal sealed record EventReply
 {
     public required long Number { get; init; }
 
-    /// <summary>UTC, ISO 8601, milliseconds.</summary>
+    /// <summary>The time of the event in ISO 8601 format (UTC, with milliseconds).</summary>
     public required string At { get; init; }
 
     public required string Kind { get; init; }
@@ -187,19 +188,19 @@ internal sealed record EventReply
 
     public required string Cause { get; init; }
 
-    /// <summary>Who did it; empty where the cluster did it by itself.</summary>
+    /// <summary>The user who caused the event; empty if the cluster acted on its own.</summary>
     public string Who { get; init; } = "";
 
-    /// <summary>The reason that was given; empty for none.</summary>
+    /// <summary>The reason that the user gave; empty if none.</summary>
     public string Why { get; init; } = "";
 }
 
-/// <summary>How a change went. Schema ha/change/1.</summary>
+/// <summary>The outcome of a requested change. Schema ha/change/1.</summary>
 internal sealed record ChangeReply
 {
     public string Schema { get; init; } = "ha/change/1";
 
-    /// <summary>ok, fail, unknown.</summary>
+    /// <summary>The outcome: ok, fail or unknown.</summary>
     public required string Outcome { get; init; }
 
     public required string Text { get; init; }
@@ -212,11 +213,11 @@ internal sealed record ChangeReply
 
     public string RequestId { get; init; } = "";
 
-    /// <summary>Whether the cluster has settled since; null where nobody waited for it.</summary>
+    /// <summary>True if the cluster became idle after the change; null if the command did not wait.</summary>
     public bool? Settled { get; init; }
 }
 
-/// <summary>The CIB of a node, for commands that plan on their own. Schema ha/cib/1.</summary>
+/// <summary>A node's copy of the CIB, for commands that run the scheduler themselves. Schema ha/cib/1.</summary>
 internal sealed record CibReply
 {
     public string Schema { get; init; } = "ha/cib/1";
@@ -231,25 +232,25 @@ internal sealed record CibReply
 
     public required string Coordinator { get; init; }
 
-    /// <summary>Why there is no active epoch; empty when there is one.</summary>
+    /// <summary>Why there is no active epoch; empty if there is one.</summary>
     public required string Reason { get; init; }
 
-    /// <summary>Canonical bytes.</summary>
+    /// <summary>The CIB in its canonical encoding.</summary>
     public required byte[] Cib { get; init; }
 }
 
-/// <summary>Why a request was not answered. Schema ha/error/1.</summary>
+/// <summary>An error response. Schema ha/error/1.</summary>
 internal sealed record ErrorReply
 {
     public string Schema { get; init; } = "ha/error/1";
 
-    /// <summary>The exit code that fits.</summary>
+    /// <summary>The exit code that the CLI should return.</summary>
     public required int Code { get; init; }
 
     public required string Text { get; init; }
 }
 
-/// <summary>Diagnostics of a cluster file. Schema ha/check/1.</summary>
+/// <summary>The diagnostics for a configuration file. Schema ha/check/1.</summary>
 internal sealed record CheckReply
 {
     public string Schema { get; init; } = "ha/check/1";
@@ -263,11 +264,11 @@ internal sealed record CheckReply
     public required IReadOnlyList<DiagnosticReply> Diagnostics { get; init; }
 }
 
-/// <summary>One diagnostic.</summary>
+/// <summary>One error or warning, with its location and a suggested fix.</summary>
 internal sealed record DiagnosticReply(
     string Severity, string Code, string File, int Line, int Column, string Message, string Fix);
 
-/// <summary>What would change. Schema ha/plan/1.</summary>
+/// <summary>The result of a dry run: the configuration changes and the resulting actions. Schema ha/plan/1.</summary>
 internal sealed record PlanReply
 {
     public string Schema { get; init; } = "ha/plan/1";
@@ -280,14 +281,15 @@ internal sealed record PlanReply
 
     public long Revision { get; init; }
 
-    /// <summary>What would stop or move although nobody named it; left out where nobody asked.</summary>
+    /// <summary>Resources that would stop or move although the command did not name them; omitted if this was not
+    /// checked.</summary>
     public IReadOnlyList<string>? Disturbed { get; init; }
 
-    /// <summary>Why what is asked for cannot come about; left out where it can.</summary>
+    /// <summary>Why the requested state cannot be reached; omitted if it can.</summary>
     public string? Doubt { get; init; }
 }
 
-/// <summary>The program's version. Schema ha/version/1.</summary>
+/// <summary>The result of <c>ha version</c>. Schema ha/version/1.</summary>
 internal sealed record VersionReply
 {
     public string Schema { get; init; } = "ha/version/1";
@@ -296,11 +298,11 @@ internal sealed record VersionReply
 
     public required string Runtime { get; init; }
 
-    /// <summary>The builds that the cluster's nodes run, by their names; empty where no node answers.</summary>
+    /// <summary>The version that each node runs, by node name; empty if the local daemon is unreachable.</summary>
     public IReadOnlyDictionary<string, string> Nodes { get; init; } = new SortedDictionary<string, string>();
 }
 
-/// <summary>A backup that was written. Schema ha/backup/1.</summary>
+/// <summary>The result of writing a backup. Schema ha/backup/1.</summary>
 internal sealed record BackupReply
 {
     public string Schema { get; init; } = "ha/backup/1";
@@ -310,7 +312,7 @@ internal sealed record BackupReply
     public required long Revision { get; init; }
 }
 
-/// <summary>How a command is called. Schema ha/help/1.</summary>
+/// <summary>The help for a command. Schema ha/help/1.</summary>
 internal sealed record HelpReply
 {
     public string Schema { get; init; } = "ha/help/1";
@@ -326,7 +328,7 @@ internal sealed record HelpReply
     public required IReadOnlyList<HelpReply> Commands { get; init; }
 }
 
-/// <summary>Names of the secrets on a host, never what they are. Schema ha/secrets/1.</summary>
+/// <summary>The names of the secrets on a host, without their values. Schema ha/secrets/1.</summary>
 internal sealed record SecretsReply
 {
     public string Schema { get; init; } = "ha/secrets/1";
@@ -334,7 +336,7 @@ internal sealed record SecretsReply
     public required IReadOnlyList<string> Names { get; init; }
 }
 
-/// <summary>A completion script. Schema ha/completion/1.</summary>
+/// <summary>A shell completion script. Schema ha/completion/1.</summary>
 internal sealed record CompletionReply
 {
     public string Schema { get; init; } = "ha/completion/1";
@@ -344,7 +346,7 @@ internal sealed record CompletionReply
     public required string Script { get; init; }
 }
 
-/// <summary>Source-generated JSON of all replies, so that the command line starts fast.</summary>
+/// <summary>JSON serializers for all replies, source-generated so that the CLI starts quickly.</summary>
 [JsonSourceGenerationOptions(
     JsonSerializerDefaults.Web, WriteIndented = true, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(StatusReply))]
@@ -383,6 +385,6 @@ internal sealed record CompletionReply
 [JsonSerializable(typeof(JsonElement))]
 internal sealed partial class ReplyJson : JsonSerializerContext
 {
-    /// <summary>The same, on one line.</summary>
+    /// <summary>Serializers that write single-line JSON.</summary>
     public static ReplyJson Compact { get; } = new(new JsonSerializerOptions(JsonSerializerDefaults.Web));
 }

@@ -1,35 +1,35 @@
 namespace Ha.Api.Replies;
 
-/// <summary>The configurations that a node knows of. Schema ha/history/1.</summary>
+/// <summary>The configuration revisions in a node's history. Schema ha/history/1.</summary>
 internal sealed record RevisionsReply
 {
     public string Schema { get; init; } = "ha/history/1";
 
-    /// <summary>The revision that is current.</summary>
+    /// <summary>The current revision number.</summary>
     public required long Current { get; init; }
 
-    /// <summary>Oldest first.</summary>
+    /// <summary>The revisions, oldest first.</summary>
     public required IReadOnlyList<RevisionReply> Revisions { get; init; }
 
-    /// <summary>Why some may be missing; null when all are here.</summary>
+    /// <summary>Why revisions may be missing; null if the list is complete.</summary>
     public string? Trouble { get; init; }
 }
 
-/// <summary>One of them.</summary>
-/// <param name="Revision">Its number.</param>
-/// <param name="At">Since when it was current, as this node saw it: UTC, ISO 8601.</param>
-/// <param name="Who">Who made it; empty where this node was away.</param>
-/// <param name="From">On which node; empty where that is not known.</param>
-/// <param name="Why">The reason that was given.</param>
+/// <summary>One configuration revision.</summary>
+/// <param name="Revision">The revision number.</param>
+/// <param name="At">When this node saw the revision take effect, in ISO 8601 format (UTC).</param>
+/// <param name="Who">The author; empty if this node was offline at the time.</param>
+/// <param name="From">The node on which the change was made; empty if unknown.</param>
+/// <param name="Why">The reason that the author gave.</param>
 internal sealed record RevisionReply(long Revision, string At, string Who, string From, string Why);
 
-/// <summary>A configuration, as a state with nothing else in it. Schema ha/configuration/1.</summary>
+/// <summary>The configuration of one revision, wrapped in an otherwise empty CIB. Schema ha/configuration/1.</summary>
 internal sealed record ConfigurationReply
 {
     public string Schema { get; init; } = "ha/configuration/1";
 
     public required long Revision { get; init; }
 
-    /// <summary>Canonical bytes; without secrets for those who may not see them.</summary>
+    /// <summary>The CIB in its canonical encoding, with secrets redacted for non-admins.</summary>
     public required byte[] Cib { get; init; }
 }

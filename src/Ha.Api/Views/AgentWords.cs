@@ -4,17 +4,17 @@ using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Api.Views;
 
-/// <summary>What an agent says of a resource that runs and is not quite well: why a standby does not follow, why
-/// commits wait.</summary>
-/// <param name="ResourceId">The resource, without the number of an instance.</param>
-/// <param name="Node">Where.</param>
-/// <param name="Text">In the agent's words: what it is, and what to do.</param>
+/// <summary>An agent's note on a running but degraded resource, such as why a standby is not replicating or why commits
+/// are blocked.</summary>
+/// <param name="ResourceId">The resource ID, without an instance number.</param>
+/// <param name="Node">The node on which the agent reported it.</param>
+/// <param name="Text">The agent's description of the problem and its remedy.</param>
 internal sealed record AgentWords(string ResourceId, string Node, string Text)
 {
     private const int Degraded = 190;
     private const int DegradedPromoted = 191;
 
-    /// <summary>All of them, by resource and node.</summary>
+    /// <summary>Returns the notes from all members, sorted by resource and node.</summary>
     public static IReadOnlyList<AgentWords> Of(Cib cib)
     {
         var types = BuiltInTypesInUse(cib);
@@ -27,7 +27,7 @@ internal sealed record AgentWords(string ResourceId, string Node, string Text)
         ];
     }
 
-    /// <summary>Those of one resource, as further causes of an answer.</summary>
+    /// <summary>Appends a resource's notes to a <c>ha why</c> reply as additional causes.</summary>
     public static WhyReply With(WhyReply reply, Cib cib, string id, string? on)
     {
         var words = Of(cib).Where(one => one.ResourceId == id.Split(':')[0] && (on is null || one.Node == on)).ToList();

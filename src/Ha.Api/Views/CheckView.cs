@@ -4,13 +4,11 @@ using Ha.InformationBase.ConfigFile;
 
 namespace Ha.Api.Views;
 
-/// <summary>What is wrong with a cluster file, for programs.</summary>
+/// <summary>Converts configuration diagnostics to a JSON reply, and prints them.</summary>
 internal static class CheckView
 {
-    /// <summary>The view.</summary>
     public static CheckReply Of(string path, ClusterFile file) => Of(path, file.Diagnostics);
 
-    /// <summary>The view of any diagnostics.</summary>
     public static CheckReply Of(string path, IReadOnlyList<Diagnostic> diagnostics)
     {
         var errors = diagnostics.Count(item => item.Severity == Severity.Error);

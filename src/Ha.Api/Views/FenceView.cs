@@ -6,14 +6,14 @@ using Ha.Resources.Watchdog;
 
 namespace Ha.Api.Views;
 
-/// <summary>What a configuration and a history say of fencing: pure.</summary>
+/// <summary>Pure functions that build the <c>ha fence</c> replies from the configuration and the fencing
+/// history.</summary>
 internal static class FenceView
 {
     private const string Reboot = "reboot";
 
-    /// <summary>How each node is made harmless.</summary>
-    /// <param name="configuration">Where devices and levels are.</param>
-    /// <param name="only">One node; null for all.</param>
+    /// <summary>Returns the fencing methods of the node <paramref name="only"/>, or of all nodes if it is
+    /// null.</summary>
     public static FenceTargetsReply Targets(Configuration configuration, string? only)
     {
         var targets = configuration.Nodes.Select(node => node.Name).Where(name => only is null || name == only)
@@ -26,7 +26,7 @@ internal static class FenceView
         };
     }
 
-    /// <summary>The levels, and whom they are for.</summary>
+    /// <summary>Returns the fencing levels and the nodes to which each applies.</summary>
     public static FenceLevelsReply Levels(Configuration configuration, string? only)
     {
         var devices = FencingDevices.All(configuration).Select(device => device.Id).ToHashSet(StringComparer.Ordinal);
@@ -49,7 +49,7 @@ internal static class FenceView
         };
     }
 
-    /// <summary>What was fenced.</summary>
+    /// <summary>Returns the fencing history, oldest first.</summary>
     public static FenceHistoryReply History(Cib cib, string? only) => new()
     {
         Records =
@@ -89,14 +89,14 @@ internal static class FenceView
         };
     }
 
-    // Of -1, what it is with a watchdog of the usual time.
+    // The wait for watchdog fencing. If fencing-watchdog-timeout is -1, assumes twice the default watchdog timeout.
     private static TimeSpan LongestOf(Configuration configuration) =>
         WatchdogPromise.Asked(configuration) is { Ticks: > 0 } asked ? asked : WatchdogChecks.DefaultTimeout * 2;
 
     private static FenceAttemptReply Attempt(
         Configuration configuration, string node, ValueList<Primitive> devices, int? level)
     {
-        // Several devices are switched off one after the other before the first is switched on again.
+        // A reboot with several devices first turns them all off, and only then turns them on again.
         var action = devices.Count > 1 ? "off" : Reboot;
         var uses = devices.Select(device =>
         {

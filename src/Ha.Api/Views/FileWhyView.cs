@@ -5,15 +5,15 @@ using Ha.Policy;
 
 namespace Ha.Api.Views;
 
-/// <summary>`ha why` on a file: what the scheduler decides for it, and why. A name is a node, a resource, an instance
-/// or anything that has resources in it.</summary>
+/// <summary>Builds the <c>ha why</c> reply for a file instead of a running cluster. The subject can be a node, a
+/// primitive, a clone instance, or a group, clone or bundle.</summary>
 internal static class FileWhyView
 {
-    /// <summary>The view; null when there is nothing of this name.</summary>
-    /// <param name="cib">What the file says.</param>
-    /// <param name="report">What is decided for it.</param>
-    /// <param name="name">Whom it is about.</param>
-    /// <param name="on">Why (not) on this node; null for anywhere.</param>
+    /// <summary>Returns the explanation, or null if the name is unknown.</summary>
+    /// <param name="cib">The file's content.</param>
+    /// <param name="report">The scheduler's decisions for it.</param>
+    /// <param name="name">The subject.</param>
+    /// <param name="on">Explains placement on this node only; null for all nodes.</param>
     public static WhyReply? Of(Cib cib, PolicyReport report, string name, string? on)
     {
         var view = ViewOf(cib);
@@ -32,7 +32,7 @@ internal static class FileWhyView
         return report.Nodes.FirstOrDefault(node => node.Name == name) is { } known ? OfNode(report, known) : null;
     }
 
-    /// <summary>All names that can be asked for.</summary>
+    /// <summary>Returns all valid subject names.</summary>
     public static IReadOnlyList<string> Names(Cib cib, PolicyReport report) =>
     [
         .. CibNames.AllResources(cib.Configuration).Select(element => element.Id)
@@ -41,7 +41,7 @@ internal static class FileWhyView
             .Distinct(StringComparer.Ordinal),
     ];
 
-    /// <summary>A state without a cluster around it is as good as an active one.</summary>
+    /// <summary>Wraps a standalone CIB in a view that appears to be in an active epoch.</summary>
     public static ReplicaView ViewOf(Cib cib) => new("", cib, new EpochState.Active(1, [""], ""), 0, [""]);
 
     private static WhyReply OfOne(ReplicaView view, ResourcePlan resource, string? on) =>

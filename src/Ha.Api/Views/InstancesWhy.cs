@@ -5,11 +5,10 @@ using Ha.Policy;
 
 namespace Ha.Api.Views;
 
-/// <summary>Why something with several parts is as it is: a clone, a bundle, a group; and who of it is promoted.
-/// </summary>
+/// <summary>Builds the <c>ha why</c> replies for groups, clones and bundles, and for promotion.</summary>
 internal static class InstancesWhy
 {
-    /// <summary>The primitives and instances that a name stands for; none for a name that nobody has.</summary>
+    /// <summary>Returns the primitives and clone instances that a name covers; empty if the name is unknown.</summary>
     public static List<ResourcePlan> PartsOf(Cib cib, IReadOnlyList<ResourcePlan> resources, string name)
     {
         var element = CibNames.AllResources(cib.Configuration).FirstOrDefault(item => item.Id == name);
@@ -34,7 +33,8 @@ internal static class InstancesWhy
         ];
     }
 
-    /// <summary>Of several parts: how many run, and the first that does not run as wanted.</summary>
+    /// <summary>Explains a resource with several parts: how many are running, and the first that is not in its desired
+    /// state.</summary>
     public static WhyReply OfSeveral(
         ReplicaView view, string name, List<ResourcePlan> parts, string? on, IReadOnlyList<EventReply> events)
     {
@@ -62,7 +62,8 @@ internal static class InstancesWhy
         };
     }
 
-    /// <summary>Why something is (not) promoted; null when there is nothing of this name.</summary>
+    /// <summary>Explains which instances are promoted and why the others are not. Returns null if the name is
+    /// unknown.</summary>
     public static WhyReply? OfPromotion(Cib cib, IReadOnlyList<ResourcePlan> resources, string name)
     {
         var parts = PartsOf(cib, resources, name);

@@ -6,21 +6,21 @@ using Ha.Policy;
 
 namespace Ha.Api.Views;
 
-/// <summary>What a change would do.</summary>
-/// <param name="Reply">For people and programs.</param>
-/// <param name="Refusal">Why the change would have no effect; empty when it would have.</param>
-/// <param name="Touched">Resources that would be stopped or moved.</param>
+/// <summary>The predicted effect of a change.</summary>
+/// <param name="Reply">The planned actions, for output.</param>
+/// <param name="Refusal">Why the change would be rejected; empty if it is valid.</param>
+/// <param name="Touched">The resources that would be stopped or moved.</param>
 internal sealed record Preview(PlanReply Reply, string Refusal, IReadOnlyList<string> Touched)
 {
-    /// <summary>Touched resources that nobody allowed, sorted.</summary>
+    /// <summary>Returns the affected resources that are not in the allowed set, sorted.</summary>
     public IReadOnlyList<string> Disturbed(HashSet<string> allowed) =>
         [.. Touched.Where(id => !allowed.Contains(id)).Distinct().Order(StringComparer.Ordinal)];
 }
 
-/// <summary>Applies a change to a copy and plans: the same functions that the cluster uses.</summary>
+/// <summary>Previews a change by applying it to a copy of the CIB and running the scheduler, with the same code that
+/// the cluster uses.</summary>
 internal static class PreviewView
 {
-    /// <summary>What the change would do to this CIB.</summary>
     public static Preview Of(Cib cib, CibChange change, long now)
     {
         var applied = CibChanges.Apply(cib, change);
@@ -35,7 +35,7 @@ internal static class PreviewView
         {
             actions.Add($"{action.Task} {action.ResourceId} on {action.Node}"
                 + (action.Reason.Length > 0 ? $"     {action.Reason}" : ""));
-            // That a fencing device goes elsewhere disturbs nobody.
+            // Moving a fence device does not disrupt any service.
             if (action.Task == "stop" && action.Agent is not { IsFencing: true })
             {
                 touched.Add(members.GetValueOrDefault(action.ResourceId.Split(':')[0]) ?? action.ResourceId);
@@ -56,7 +56,7 @@ internal static class PreviewView
             WithGroups(touched, change, cib));
     }
 
-    // A command that names a member of a group names its group, too, and the other way round.
+    // Naming a member also permits disrupting the group or clone that contains it.
     private static IReadOnlyList<string> WithGroups(List<string> touched, CibChange change, Cib cib)
     {
         var named = change switch
@@ -69,18 +69,18 @@ internal static class PreviewView
         return [.. touched.Where(id => id != whole)];
     }
 
-    // By primitive: the group or clone that it is part of.
+    // Maps each primitive to the top-level group, clone or bundle that contains it.
     private static Dictionary<string, string> WholeOf(Configuration configuration) => configuration.Resources
         .Where(resource => resource is not Primitive)
         .SelectMany(whole => ResourceTree.Of(whole).OfType<Primitive>().Select(part => (part.Id, Whole: whole.Id)))
         .DistinctBy(pair => pair.Id)
         .ToDictionary(pair => pair.Id, pair => pair.Whole, StringComparer.Ordinal);
 
-    // Something that disturbs: no point that others wait for, and nobody who is merely told.
+    // True for actions with a real effect, which excludes pseudo-actions and clone notifications.
     private static bool IsDone(GraphAction action) =>
         action.Kind != ActionKind.Pseudo && action.Task != "notify";
 
-    // As it would be done: what others wait for comes first.
+    // Sorts the actions into execution order, with dependencies first.
     private static IEnumerable<GraphAction> InOrder(TransitionGraph graph)
     {
         var depths = new int[graph.Actions.Count];

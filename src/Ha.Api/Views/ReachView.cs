@@ -4,11 +4,12 @@ using Ha.Policy;
 
 namespace Ha.Api.Views;
 
-/// <summary>Whether what a command asks for can come about, by planning with the change made.</summary>
+/// <summary>Checks whether a requested move or start is achievable, by running the scheduler with the change
+/// applied.</summary>
 internal static class ReachView
 {
-    /// <summary>Why the state asked for cannot be reached now; null where it can, or where the change asks for none.
-    /// </summary>
+    /// <summary>Returns why the requested state cannot be reached at present. Returns null if it can, or if the change
+    /// is neither a move to a given node nor a start.</summary>
     public static string? CannotBe(Cib cib, CibChange change, long now)
     {
         var (id, node) = change switch
@@ -35,7 +36,7 @@ internal static class ReachView
             return null;
         }
 
-        // What is in the way there; else what is in the way everywhere.
+        // Prefer a ban on the target node; otherwise report the resource's general cause.
         var own = member.Reasons.FirstOrDefault(reason => reason.Node == node && reason.Score.IsBan);
         var (code, text, at) = own is not null
             ? (own.Code, own.Text, own.Origin.ToString())
@@ -46,7 +47,7 @@ internal static class ReachView
             : $"{id} would not go to {node}{because}; ha why {member.Id} --on {node}";
     }
 
-    // Of a promotable clone it is the promoted role that moves.
+    // Moving a promotable clone moves its promoted role.
     private static bool Arrives(Cib cib, string id, ResourcePlan member, string node) =>
         cib.Configuration.Resources.Any(resource => resource.Id == id && resource is Clone { IsPromotable: true })
             ? member.Instances.Any(instance => instance.AssignedTo == node && instance.NextRole == "Promoted")

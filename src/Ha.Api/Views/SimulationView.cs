@@ -6,15 +6,16 @@ using Ha.Policy.Scheduling.CrmSimulate;
 
 namespace Ha.Api.Views;
 
-/// <summary>A simulation for people and programs: the state first, then what will happen, in order, and why.</summary>
+/// <summary>Builds the output of <c>ha simulate</c>, as a JSON reply and as text: the cluster state, then the planned
+/// actions in order with their reasons.</summary>
 internal static class SimulationView
 {
     private const int LeastWidth = 28;
     private const int MostWidth = 52;
 
-    /// <summary>The reply. The result must have its report.</summary>
-    /// <param name="result">What was simulated.</param>
-    /// <param name="now">Seconds since 1970 that counted as now; null where that was the clock.</param>
+    /// <summary>Builds the reply.</summary>
+    /// <param name="result">The simulation result, which must include a report.</param>
+    /// <param name="now">The simulated time in Unix seconds; null if the system clock was used.</param>
     public static SimulationReply Of(SimulationResult result, long? now)
     {
         var report = result.Report!;
@@ -40,7 +41,6 @@ internal static class SimulationView
         };
     }
 
-    /// <summary>The text.</summary>
     public static string Text(SimulationReply reply)
     {
         var text = new StringBuilder();
@@ -101,7 +101,7 @@ internal static class SimulationView
         }
     }
 
-    // What is looked for, or watched, on one node at one time is one line.
+    // Monitors with the same step number, interval and node are merged into one row.
     private static List<(string Number, string Phrase, string Because)> Rows(
         IReadOnlyList<StepReply> steps, ILookup<string, string> was)
     {
@@ -153,7 +153,7 @@ internal static class SimulationView
 
     private static string StateOf(PolicyReport report)
     {
-        // Of instances that are alike one is enough to be there at all.
+        // A clone is down only if none of its instances is active.
         var isDown = report.Resources
             .Where(resource => resource.IsWanted)
             .GroupBy(resource => resource.Id.Split(':')[0], StringComparer.Ordinal)

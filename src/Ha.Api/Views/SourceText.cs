@@ -2,8 +2,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Api.Views;
 
-/// <summary>Where something was written, for people: file:line:column, before that the element's id where the file is
-/// XML; empty where nobody wrote it.</summary>
+/// <summary>Formats a location in the configuration as file:line:column, preceded by the element ID for XML. The result
+/// is empty if there is no source location.</summary>
 internal static class SourceText
 {
     public static string Of(Origin origin) => origin.ElementId is { Length: > 0 } id

@@ -7,11 +7,10 @@ using Ha.Resources.Linux.Cgroups;
 
 namespace Ha.Api.Views;
 
-/// <summary>How the cluster is, from the committed state and the plan for it: a pure view, the same on every
-/// node.</summary>
+/// <summary>Builds the <c>ha status</c> reply as a pure function of the committed state and its plan, so all members of
+/// an epoch report the same status.</summary>
 internal static class StatusView
 {
-    /// <summary>The view.</summary>
     public static StatusReply Of(ReplicaView view, Plan plan, long now)
     {
         var cib = view.Cib;
@@ -42,7 +41,7 @@ internal static class StatusView
         };
     }
 
-    /// <summary>Another one whenever the status may differ.</summary>
+    /// <summary>Returns a long-poll token that changes whenever the status may have changed.</summary>
     public static string TokenOf(ReplicaView view) => view.Epoch switch
     {
         EpochState.Active active => $"{active.Number}-{view.CommitIndex}-{active.Coordinator}",
@@ -50,7 +49,7 @@ internal static class StatusView
         _ => "",
     };
 
-    /// <summary>The same with some nodes and resources only; all where none is named.</summary>
+    /// <summary>Filters a status to the named nodes and resources. An empty list keeps everything.</summary>
     public static StatusReply Only(StatusReply status, IReadOnlyList<string> names) => names.Count == 0
         ? status
         : status with
@@ -63,7 +62,7 @@ internal static class StatusView
             ],
         };
 
-    /// <summary>The same with what the processes of each resource use on the host that answers.</summary>
+    /// <summary>Adds the CPU and memory usage of the resources that run on the responding host.</summary>
     public static StatusReply WithUsage(StatusReply status, string host, Func<string, ResourceUsage?> usageOf) =>
         status with { Resources = [.. status.Resources.Select(resource => WithUsage(resource, host, usageOf))] };
 
@@ -78,7 +77,7 @@ internal static class StatusView
             Members = [.. resource.Members.Select(member => WithUsage(member, host, usageOf))],
         };
 
-    /// <summary>An error for a name that the status does not have; null when it has them all.</summary>
+    /// <summary>Returns an error for the first name that is not in the status, or null if all are known.</summary>
     public static string? UnknownName(StatusReply status, IReadOnlyList<string> names)
     {
         var known = status.Nodes.Select(node => node.Name)
@@ -133,7 +132,7 @@ internal static class StatusView
                 $"{name} has not said that its watchdog restarts it when it loses the others, and no device reaches it", "ha check on that host");
         }
 
-        // A failure that is over, since the node came back well, is history.
+        // Ignore a fencing failure if the node has since come back online or been fenced successfully.
         var failed = cib.Status.Fencing.Where(record => record.State == FencingState.Failed)
             .Where(record => !plan.Nodes.Any(node => node is { IsOnline: true, IsUnclean: false }
                 && node.Name == record.Target))
@@ -160,7 +159,7 @@ internal static class StatusView
         }
     }
 
-    // Its watchdog would be all there is, and nobody can count on it.
+    // True if the watchdog is the node's only fencing method and the node has not announced a working one.
     private static bool IsWithoutFencing(Cib cib, string node) => WatchdogPromise.Counts(cib.Configuration)
         && cib.Status.Find(node) is { Join: "member" } state && WatchdogPromise.Of(state) is null
         && !FencingDevices.Attempts(cib.Configuration, node).Any(devices => !devices.Any(FencingDevices.IsWatchdog));
@@ -176,11 +175,11 @@ internal static class StatusView
         : node.IsUnclean ? $"ha why {node.Name}"
         : "";
 
-    /// <summary>The whole cluster is in maintenance.</summary>
+    /// <summary>True if the whole cluster is in maintenance mode.</summary>
     public static bool IsPaused(Cib cib) =>
         cib.Configuration.Property("maintenance-mode") is "true" or "yes" or "on" or "1";
 
-    // Before anything is configured, those that the engine shows.
+    // Until nodes are configured, lists the cluster engine's members.
     private static List<NodeReply> NodesOf(ReplicaView view, Plan plan, string coordinator) => plan.Nodes.IsEmpty
         ?
         [
@@ -201,7 +200,7 @@ internal static class StatusView
                     : node with { State = "unseen", Note = "the engine does not see it" }),
         ];
 
-    // Builds are worth a note while they differ, as in the middle of an upgrade.
+    // Shows the version as a note only while versions differ, as during a rolling upgrade.
     private static NodeReply WithBuild(NodeReply node, ReplicaView view)
     {
         var build = NodeBuild.Of(view.Cib.Status.Find(node.Name));

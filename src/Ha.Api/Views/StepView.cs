@@ -4,25 +4,26 @@ using Ha.Policy;
 
 namespace Ha.Api.Views;
 
-/// <summary>Steps of a plan, for programs and for people.</summary>
+/// <summary>Converts the actions of a plan to replies and to text.</summary>
 internal static class StepView
 {
-    // More than these a person does not read: the numbers tell the order.
+    // The maximum number of dependencies listed for an action. The step numbers already show the order.
     private const int MostWaits = 3;
 
-    /// <summary>A step of a whole plan.</summary>
+    /// <summary>Converts a numbered action of the whole plan.</summary>
     public static StepReply Of(PlannedStep step) => new(
         step.Number, step.Task, step.Resource, step.Node, (long)step.Interval.TotalMilliseconds, step.Why.Code,
         step.Why.Text, SourceText.Of(step.Why.Origin), [.. step.WaitsFor.Select(Of)]);
 
-    /// <summary>A step of one resource.</summary>
+    /// <summary>Converts an action of a single resource. Its number is 1 if it can run and 0 if it is
+    /// blocked.</summary>
     public static StepReply Of(StepPlan step, string resource) => new(
         step.CanRun ? 1 : 0, step.Task, resource, step.Node, (long)step.Interval.TotalMilliseconds, step.Why.Code,
         step.Why.Text, SourceText.Of(step.Why.Origin), [.. step.WaitsFor.Select(Of)]);
 
     private static CauseReply Of(WaitPlan wait) => new(wait.Code, "", wait.Text, SourceText.Of(wait.Origin));
 
-    /// <summary>What is done, such as "start web on n1".</summary>
+    /// <summary>Describes an action, for example "start web on n1".</summary>
     public static string Phrase(StepReply step)
     {
         var (resource, node) = (step.Resource, step.Node);
@@ -43,8 +44,8 @@ internal static class StepView
         };
     }
 
-    /// <summary>What it is for and waits for, with where that was written; empty for what goes without saying.
-    /// </summary>
+    /// <summary>Describes an action's cause and dependencies, with their source locations. Empty if there is nothing
+    /// notable.</summary>
     public static string Because(StepReply step)
     {
         var parts = new List<string>();
@@ -53,7 +54,7 @@ internal static class StepView
             parts.Add(With($"{step.Code}: {step.Why}", step.Source));
         }
 
-        // That it stops before it starts goes without saying.
+        // Omit a resource's dependencies on its own actions, such as stop before start, unless the action is blocked.
         var waits = step.WaitsFor
             .Where(wait => step.Number == 0 || !wait.Text.StartsWith("it is ", StringComparison.Ordinal))
             .ToList();
@@ -71,10 +72,10 @@ internal static class StepView
         return string.Join("; ", parts);
     }
 
-    /// <summary>Words with their source in brackets, unless they have it already.</summary>
+    /// <summary>Appends a source location in parentheses, unless the text already contains it.</summary>
     public static string With(string text, string source)
     {
-        // An element that the text names already need not be named again.
+        // Omit the parts of the source (element ID, file position) that the text already mentions.
         var comma = source.IndexOf(", ", StringComparison.Ordinal);
         if (comma > 0 && text.Contains(source[(comma + 2)..], StringComparison.Ordinal))
         {

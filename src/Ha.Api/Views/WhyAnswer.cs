@@ -6,12 +6,12 @@ using Ha.Policy;
 
 namespace Ha.Api.Views;
 
-/// <summary>The first line of `ha why`, and the cause that it names.</summary>
-/// <param name="Text">One sentence: what is, the code, and the cause in words.</param>
-/// <param name="Main">The true cause; null where all is as wanted.</param>
+/// <summary>The first line of <c>ha why</c> and the cause that it names.</summary>
+/// <param name="Text">One sentence with the resource's state, the cause code and its description.</param>
+/// <param name="Main">The decisive cause; null if the resource is in its desired state.</param>
 internal sealed record WhyAnswer(string Text, CauseReply? Main)
 {
-    /// <summary>Of a resource as a whole.</summary>
+    /// <summary>Explains a resource's overall state.</summary>
     public static WhyAnswer Of(ReplicaView view, ResourcePlan resource)
     {
         if (view.Epoch is EpochState.Inactive inactive)
@@ -39,7 +39,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
             null);
     }
 
-    /// <summary>Why (not) on one node.</summary>
+    /// <summary>Explains why a resource does or does not run on one node.</summary>
     public static WhyAnswer On(ReplicaView view, ResourcePlan resource, string node)
     {
         if (!view.IsActive || resource.ActiveOn.Contains(node) || IsAboutAll(resource.Code))
@@ -47,7 +47,8 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
             return Of(view, resource);
         }
 
-        // What keeps it from running anywhere keeps it from running here, unless this node has a ban of its own.
+        // A ban on this node takes precedence. Otherwise, the reason that the resource cannot run anywhere also applies
+        // here.
         var own = resource.Reasons
             .Where(reason => reason.Node == node && reason.Score.IsBan)
             .OrderBy(reason => IsAboutNode(reason.Code) ? 0 : reason.Code == resource.Code ? 1 : 2)
@@ -66,7 +67,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
     private static bool IsAboutNode(string code) => code is Cause.NodeDrained or Cause.NodeOffline or Cause.NodeUnclean
         or Cause.NodePending or Cause.NodeShuttingDown or Cause.MaintenanceNode or Cause.OnFailStandby;
 
-    // Why the chosen node was better: the part that makes the largest difference, or else the tie.
+    // Explains why the chosen node won: the largest score component, or the tie-break if the scores are equal.
     private static CauseReply Compared(ResourcePlan resource, string chosen, string node)
     {
         var part = resource.Reasons
@@ -82,7 +83,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
             : CauseOf(part, $"{Words(part)} gives {part.Node} {Signed(part.Score)}; {scores}");
     }
 
-    // What the cluster does now is not known here: what this node does is.
+    // Without an active epoch the cluster's current state is unknown, so explain what this node does.
     private static WhyAnswer OfInactive(ReplicaView view, EpochState.Inactive inactive, ResourcePlan resource)
     {
         if (inactive.IsQuorate)
@@ -116,7 +117,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         return new WhyAnswer($"{Where(resource)}{more}: {text}{(text.EndsWith('?') ? "" : ".")}", cause);
     }
 
-    // The plan's words, and what the rest of the state has to say about them.
+    // Expands the scheduler's reason text with details from the CIB.
     private static string Fully(ReplicaView view, ResourcePlan resource)
     {
         if (resource.Code is Cause.WaitsForFencing or Cause.NodeUnclean)
@@ -146,7 +147,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         };
     }
 
-    // A constraint that names no node is about something else: that is what has to change.
+    // For a rule-based location constraint, names what the rule tests, since that is what must change.
     private static string ByRule(ReplicaView view, ResourcePlan resource)
     {
         var constraint = view.Cib.Configuration.Constraints.OfType<LocationConstraint>()
@@ -164,7 +165,8 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         _ => [],
     };
 
-    // Since when, and what came of it the last time: what fails again and again is nearly always running.
+    // Describes a pending operation: its start time and its previous failure. An operation that keeps failing is nearly
+    // always pending, which would otherwise hide the error.
     private static string Running(ReplicaView view, ResourcePlan resource)
     {
         var history = view.Cib.Status.Nodes

@@ -4,12 +4,13 @@ using Ha.Policy;
 
 namespace Ha.Api.Views;
 
-/// <summary>What helps: the commands that end a cause, or that lead to it where it lies elsewhere.</summary>
+/// <summary>Suggests commands for <c>ha why</c> that resolve a cause or lead to the resource that is
+/// responsible.</summary>
 internal static class WhyNext
 {
     private const string Mended = "     after the cause is mended";
 
-    /// <summary>For one primitive.</summary>
+    /// <summary>Returns the suggestions for one primitive.</summary>
     public static IEnumerable<string> Of(ReplicaView view, ResourcePlan resource)
     {
         if (view.Epoch is EpochState.Inactive { IsQuorate: false })
@@ -40,12 +41,12 @@ internal static class WhyNext
         };
     }
 
-    // Whoever is lost may come back by itself; a person can vouch for those that are off.
+    // Unreachable nodes may return on their own. Suggest manual confirmation for those that are powered off.
     private static IEnumerable<string> OfLost(ReplicaView view) => view.Cib.Configuration.Nodes
         .Where(node => node.Name != view.Self && !view.LinkMembers.Contains(node.Name))
         .Select(node => $"ha node confirm-off {node.Name}     only if it is switched off and stays so");
 
-    /// <summary>Nodes from which nothing but a drain keeps it away.</summary>
+    /// <summary>Returns the nodes on which the resource could run if they were not drained.</summary>
     public static IEnumerable<string> OnlyDrained(ReplicaView view, ResourcePlan resource) =>
         view.Cib.Configuration.Nodes.Select(node => node.Name)
             .Where(node => resource.Reasons.Any(reason => reason.Node == node && reason.Code == Cause.NodeDrained)
@@ -66,7 +67,7 @@ internal static class WhyNext
     private static IEnumerable<string> Change(ResourcePlan resource) =>
         SourceText.Of(resource.Origin) is { Length: > 0 } place ? [$"ha apply     after a change of {place}"] : [];
 
-    // The other resource of a constraint, or the member of the group that comes before.
+    // Returns the other resource of the responsible constraint, or the preceding group member.
     private static string? Partner(ReplicaView view, ResourcePlan resource)
     {
         var configuration = view.Cib.Configuration;
@@ -78,7 +79,8 @@ internal static class WhyNext
                 .FirstOrDefault();
         }
 
-        // Origins are equal always: what was written elsewhere is no other configuration.
+        // Compare the formatted locations. Origin values always compare equal, so that moving text in a file is not a
+        // configuration change.
         var place = SourceText.Of(resource.Origin);
         return configuration.Constraints.FirstOrDefault(constraint =>
             place.Length > 0 && SourceText.Of(constraint.Origin) == place) switch

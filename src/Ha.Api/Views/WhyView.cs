@@ -6,12 +6,13 @@ using Ha.Policy.Live;
 
 namespace Ha.Api.Views;
 
-/// <summary>Why a resource or a node is as it is: a view of the plan, not a second engine.</summary>
+/// <summary>Builds the <c>ha why</c> reply for a resource or node. It only presents the scheduler's plan and makes no
+/// decisions of its own.</summary>
 internal static class WhyView
 {
     private const int HistoryLines = 8;
 
-    /// <summary>The view; null when there is nothing of this name.</summary>
+    /// <summary>Returns the explanation, or null if the name is unknown.</summary>
     public static WhyReply? Of(
         ReplicaView view, Plan plan, string name, string? on, IReadOnlyList<EventReply> events)
     {
@@ -42,10 +43,10 @@ internal static class WhyView
             : null;
     }
 
-    /// <summary>The same answer with the next turn of a rule of time.</summary>
-    /// <param name="why">About a resource; of anything else nothing turns.</param>
-    /// <param name="cib">The state.</param>
-    /// <param name="now">Seconds since 1970.</param>
+    /// <summary>Adds the next change of a time-based rule to a reply.</summary>
+    /// <param name="why">The reply; returned unchanged unless it concerns a resource with such a rule.</param>
+    /// <param name="cib">The CIB.</param>
+    /// <param name="now">The current time in Unix seconds.</param>
     public static WhyReply WithTurn(WhyReply why, Cib cib, long now) =>
         RuleTurns.Next(cib, why.Resource.Split(':')[0], now) is { } turn
             ? why with
@@ -56,11 +57,12 @@ internal static class WhyView
             }
             : why;
 
-    /// <summary>Why something is (not) promoted; null when there is nothing of this name.</summary>
+    /// <summary>Explains which instances are promoted and why the others are not. Returns null if the name is
+    /// unknown.</summary>
     public static WhyReply? OfPromotion(ReplicaView view, Plan plan, string name) =>
         InstancesWhy.OfPromotion(view.Cib, InstancesOf(plan), name);
 
-    // Instances of a clone for themselves.
+    // Lists all resources, with clones expanded into their instances.
     private static List<ResourcePlan> InstancesOf(Plan plan) =>
     [
         .. plan.Resources.SelectMany(resource => resource.Instances.IsEmpty
@@ -68,7 +70,8 @@ internal static class WhyView
             : resource.Instances),
     ];
 
-    /// <summary>Why a question about promotion makes no sense here; null where it does.</summary>
+    /// <summary>Returns an error if the name does not belong to a clone, so that promotion does not apply; otherwise
+    /// null.</summary>
     public static string? NotPromotable(ReplicaView view, string name)
     {
         var found = view.Cib.Configuration.Resources
@@ -98,17 +101,17 @@ internal static class WhyView
             };
         }
 
-        // The member that holds the group back, or else the first one: the others follow it.
+        // Explain the member that blocks the group, or else the first member, with which the others are colocated.
         var telling = members.FirstOrDefault(member => member.Code.Length > 0) ?? members[0];
         var reply = OfResource(view, telling, on, events);
         return reply with { Resource = collective.Id, Answer = $"{collective.Id}: {reply.Answer}" };
     }
 
-    /// <summary>Of one primitive.</summary>
+    /// <summary>Explains one primitive or clone instance.</summary>
     public static WhyReply OfResource(
         ReplicaView view, ResourcePlan resource, string? on, IReadOnlyList<EventReply> events)
     {
-        // That every node is in maintenance is how the pause of the cluster shows: one line is enough.
+        // Cluster-wide maintenance mode also marks every node as in maintenance. Omit those redundant reasons.
         var reasons = resource.Reasons
             .Where(reason => on is null || reason.Node == on || reason.Node.Length == 0)
             .Where(reason => resource.Code != Cause.MaintenanceCluster || reason.Code != Cause.MaintenanceNode)

@@ -2,26 +2,26 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Apply;
 
-/// <summary>What applying a change gave.</summary>
-/// <param name="Cib">The CIB after it.</param>
-/// <param name="Refusal">Why the change had no effect, as a sentence; empty when it had. A refusal is part of the log:
-/// it is
-/// the same on every replica.</param>
+/// <summary>The result of applying a change.</summary>
+/// <param name="Cib">The CIB after the change.</param>
+/// <param name="Refusal">The reason why the change was rejected; empty if it took effect. All replicas reject the same
+/// changes for the same reason.</param>
 public sealed record ApplyResult(Cib Cib, string Refusal)
 {
-    /// <summary>True when the change had no effect.</summary>
+    /// <summary>True if the change was rejected.</summary>
     public bool IsRefused => Refusal.Length > 0;
 }
 
-/// <summary>Applies changes: a pure function, the same on every replica.</summary>
+/// <summary>Applies changes to the CIB. This is the replicated state machine in Raft's terms, so it must be
+/// deterministic and give the same result on every replica.</summary>
 public static class CibChanges
 {
-    /// <summary>Begins the refusal of a configuration that was made for another revision.</summary>
+    /// <summary>The start of the error for a configuration that was based on another revision.</summary>
     public const string RevisionMoved = "the configuration is at revision ";
 
     private static readonly Func<Cib, CibChange, ApplyResult> s_apply = ApplyNew;
 
-    /// <summary>The CIB after a change.</summary>
+    /// <summary>Applies a change. A rejected change only increments the CIB's sequence number.</summary>
     public static ApplyResult Apply(Cib cib, CibChange change) => SharedWork.Of(cib, change, s_apply);
 
     private static ApplyResult ApplyNew(Cib cib, CibChange change)
@@ -59,14 +59,14 @@ public static class CibChanges
         _ => throw new InvalidOperationException($"no way to apply {change.GetType().Name}"),
     };
 
-    /// <summary>True where a role that was taken changed what is known of that resource on a node.</summary>
+    /// <summary>Returns true if a role that was taken changed the resource's history on the given node.</summary>
     public static bool Concerns(Cib cib, string node, CibChange.TakeRole take) => RoleApply.Concerns(cib, node, take);
 
     internal static ApplyResult Refuse(Cib cib, string why) => new(cib, why);
 
     internal static ApplyResult Done(Cib cib, Status status) => new(cib with { Status = status }, "");
 
-    /// <summary>The status with one node's state replaced or added.</summary>
+    /// <summary>Returns the status with one node's state replaced or added.</summary>
     internal static Status With(this Status status, NodeState state)
     {
         for (var index = 0; index < status.Nodes.Count; index++)
@@ -80,14 +80,15 @@ public static class CibChanges
         return status with { Nodes = status.Nodes.Add(state) };
     }
 
-    /// <summary>The state of a node, made up where nothing is known yet.</summary>
+    /// <summary>Returns a node's state, or a new empty state if there is none.</summary>
     internal static NodeState StateOf(Cib cib, string node) =>
         cib.Status.Find(node) ?? new NodeState { Name = node, Id = IdOf(cib, node) };
 
     internal static string IdOf(Cib cib, string node) =>
         cib.Configuration.Nodes.FirstOrDefault(candidate => candidate.Name == node)?.Id ?? node;
 
-    /// <summary>One name in the first set with this id: replaced, added, or taken out (null).</summary>
+    /// <summary>Sets an attribute in the first set with the given ID, or removes it if the value is null. The set is
+    /// created if needed and removed when it becomes empty.</summary>
     internal static ValueList<AttributeSet> Put(
         ValueList<AttributeSet> sets, string setId, string name, string? value, Score score = default)
     {

@@ -2,7 +2,7 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Apply;
 
-/// <summary>Changes of what is wanted.</summary>
+/// <summary>Applies changes of the configuration, node attributes, cluster options and meta attributes.</summary>
 internal static class ConfigurationApply
 {
     public static ApplyResult Set(Cib cib, CibChange.SetConfiguration set) =>
@@ -26,7 +26,8 @@ internal static class ConfigurationApply
                 },
                 "");
 
-    // A file with such ids is refused before; a change that did not come from a file is refused here.
+    // Returns an ID that is used twice, or null. The file reader rejects duplicates earlier; this check covers
+    // configurations from other sources.
     private static string? Doubled(Configuration configuration) =>
         configuration.Resources.SelectMany(ResourceTree.Of).Select(resource => $"{resource.Id}")
             .Concat(configuration.Templates.Select(template => template.Id))
@@ -35,7 +36,8 @@ internal static class ConfigurationApply
             .GroupBy(id => id, StringComparer.Ordinal)
             .FirstOrDefault(group => group.Skip(1).Any())?.Key;
 
-    // Names of the nodes whose votes change, where that is more than one vote. The first configuration may bring any.
+    // Returns the names of the affected nodes if more than one vote changes, and otherwise an empty string. Changing
+    // one vote at a time keeps old and new majorities overlapping. The first configuration is exempt.
     private static string TooManyVoters(Configuration before, Configuration after)
     {
         var (old, next) = (Votes(before), Votes(after));
@@ -140,7 +142,8 @@ internal static class ConfigurationApply
         }
     }
 
-    // What commands set (pause, stop, drain) stays until a command takes it back.
+    // Carries runtime overrides (pause, stop, drain) over to the new configuration. They stay until a command removes
+    // them.
     private static Configuration WithLive(Configuration before, Configuration after)
     {
         var resources = before.Resources.SelectMany(ResourceTree.Of)
@@ -180,6 +183,8 @@ internal static class ConfigurationApply
 
     private static bool IsLive(AttributeSet set) => set.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal);
 
+    /// <summary>Records the old definitions of removed or changed primitives that still have history, so that they can
+    /// be stopped with their old parameters.</summary>
     private static Status WithFormer(Status status, Configuration before, Configuration after)
     {
         var known = status.Nodes.SelectMany(node => node.History).Select(history =>

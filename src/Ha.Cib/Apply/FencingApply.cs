@@ -2,7 +2,7 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Apply;
 
-/// <summary>Changes of fencing requests.</summary>
+/// <summary>Applies fencing requests, their results and manual confirmations.</summary>
 internal static class FencingApply
 {
     public static ApplyResult Request(Cib cib, CibChange.RequestFencing request)
@@ -19,6 +19,8 @@ internal static class FencingApply
             return CibChanges.Refuse(cib, $"fencing request {request.Record.Id} is known already");
         }
 
+        // Reject a request that was planned from a stale state: the target may have rejoined, or its failure may have
+        // been cleared.
         if (request.Seen.Length > 0
             && CibChanges.StateOf(cib, request.Record.Target).Standing != request.Seen)
         {
@@ -68,7 +70,8 @@ internal static class FencingApply
     {
         if (cib.Status.Find(confirm.Node) is { IsMember: true })
         {
-            // It may have come back while the word was on its way, and not have spoken yet.
+            // The node may have rejoined while the confirmation was in flight. Accepting it would start the node's
+            // resources a second time.
             return CibChanges.Refuse(cib, $"{confirm.Node} is a member of the cluster: it is not off");
         }
 

@@ -2,7 +2,7 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Apply;
 
-/// <summary>Changes of who is there.</summary>
+/// <summary>Applies membership changes: the start of an epoch, node reports and clean shutdowns.</summary>
 internal static class MembershipApply
 {
     private const string Member = "member";
@@ -57,7 +57,8 @@ internal static class MembershipApply
         return CibChanges.Done(cib, isSameProgram ? status : WithoutFencing(status, report));
     }
 
-    // A node that came back with a new program runs nothing that was feared: nobody has to fence it any more.
+    // Cancels pending fencing of a node that has rejoined with a new incarnation. Its resources are probed again, so
+    // its state is no longer unknown.
     private static Status WithoutFencing(Status status, CibChange.ReportNode report) => status with
     {
         Fencing = status.Fencing
@@ -85,7 +86,8 @@ internal static class MembershipApply
                 Incarnation = "",
             }));
 
-    /// <summary>A node that is surely off: nothing runs there, nothing is known, and nobody waits for it.</summary>
+    /// <summary>Returns the state of a node that is confirmed off: cleanly down, without history or transient
+    /// attributes.</summary>
     public static NodeState Harmless(NodeState state) => new()
     {
         Name = state.Name,
@@ -101,7 +103,8 @@ internal static class MembershipApply
     private static NodeState Absent(NodeState state) =>
         state.IsRemote ? state : state with { IsMember = false, MemberSince = 0, IsProcessUp = false, Join = Down };
 
-    // The host lives and what runs on it goes on; its program is being started again, or must be fenced after a while.
+    // Returns the state of a node whose host is up but whose daemon is down. Its resources keep running, and it is
+    // fenced if the daemon does not return in time.
     private static NodeState WithoutProgram(NodeState state, long at) => state with
     {
         IsMember = true,
@@ -110,7 +113,8 @@ internal static class MembershipApply
         Join = "pending",
     };
 
-    // A member of before whose program goes on stays joined; any other must report first.
+    // Returns the state of an epoch member. It stays joined if it was joined with the same incarnation, and must report
+    // first otherwise.
     private static NodeState Present(NodeState state, EpochMember member, long at)
     {
         var stays = state is { IsMember: true, IsProcessUp: true, Join: Member }
@@ -125,7 +129,8 @@ internal static class MembershipApply
         };
     }
 
-    // Of a new program nothing is known but what was intended for it since it looked: that it will do.
+    // Discards the history of a new incarnation, except intents that were committed after it prepared its report,
+    // because it will still run those.
     private static ValueList<ResourceHistory> OnlyLater(
         ValueList<ResourceHistory> history, CibChange.ReportNode report) =>
         history
@@ -138,6 +143,8 @@ internal static class MembershipApply
             .Where(resource => !resource.Entries.IsEmpty)
             .ToValueList();
 
+    /// <summary>Drops the pending entries that the node had seen when it prepared its report but did not list. They
+    /// will never run.</summary>
     private static ValueList<ResourceHistory> WithoutVoid(
         ValueList<ResourceHistory> history, CibChange.ReportNode report) =>
         history

@@ -2,7 +2,7 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Apply;
 
-/// <summary>Changes of one-time moves.</summary>
+/// <summary>Applies the start and the end of one-time moves.</summary>
 internal static class MoveApply
 {
     public static ApplyResult Request(Cib cib, CibChange.RequestMove move)
@@ -25,7 +25,8 @@ internal static class MoveApply
         Moves = cib.Status.Moves.Where(item => item.ResourceId != move.ResourceId).ToValueList(),
     });
 
-    // Where the resource, or anything inside of it, was last started and not stopped since.
+    // Returns the nodes where the resource or one of its members is active. For a promotable clone, returns the nodes
+    // where it is promoted.
     private static ValueList<string> ActiveOn(Cib cib, string resourceId)
     {
         var ids = cib.Configuration.Resources.Where(resource => resource.Id == resourceId)

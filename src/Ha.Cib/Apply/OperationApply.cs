@@ -3,7 +3,7 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Apply;
 
-/// <summary>Changes of what agents shall do and did.</summary>
+/// <summary>Applies operation intents, results and cleanups to the nodes' history and fail counts.</summary>
 internal static class OperationApply
 {
     public static ApplyResult RecordIntent(Cib cib, CibChange.RecordIntent intent)
@@ -18,7 +18,7 @@ internal static class OperationApply
 
             if (state is not { IsMember: true, IsProcessUp: true, Join: "member" })
             {
-                // It was planned for a program that is gone by now; the one that is there has not spoken yet.
+                // The intent was planned for an incarnation that is gone, and the current one has not reported yet.
                 return CibChanges.Refuse(cib, $"{operation.Node} has not joined");
             }
 
@@ -36,7 +36,8 @@ internal static class OperationApply
 
             if (operation.Entry is { Interval.Ticks: 0, Operation: not ("monitor" or "notify") })
             {
-                // Its node ends the resource's monitors for it: one that has not answered yet never will.
+                // The executor cancels the resource's monitors before this operation, so a monitor that is still
+                // pending will never report.
                 state = Map(state, operation.ResourceId, known =>
                     known is not { Status: OperationStatus.Pending, Interval.Ticks: > 0 });
             }
@@ -68,7 +69,8 @@ internal static class OperationApply
         var history = Find(state, result.ResourceId);
         if (result.IsLate || IsEnded(history, result.Entry))
         {
-            // It leaves no entry by which it could be known when it comes twice: its time is all there is.
+            // A canceled monitor has no history entry by which a duplicate could be recognized, so compare the failure
+            // time instead.
             var isNew = history is not null && result.Failure is not null
                 && AttributeOf(state, $"last-failure-{FailureSuffix(result.ResourceId, result.Entry)}")
                     != result.At.ToString(CultureInfo.InvariantCulture);
@@ -77,8 +79,8 @@ internal static class OperationApply
                 : cib.Status);
         }
 
-        // The same result may come twice, when its node did not hear that it was taken. A recurring one is the same
-        // when it is of the same run.
+        // A result can arrive twice if its node missed the commit and retried. A recurring result is a duplicate only
+        // if it comes from the same run.
         var done = history?.Entries.FirstOrDefault(entry =>
             entry.TransitionKey == result.Entry.TransitionKey && entry.Status != OperationStatus.Pending
             && (result.Entry.Interval == TimeSpan.Zero || (entry.Status == result.Entry.Status
@@ -93,7 +95,7 @@ internal static class OperationApply
         var next = RemovePending(state, result.ResourceId, entry.TransitionKey);
         if (entry.Operation == "notify")
         {
-            // That an instance was told says nothing of how it is.
+            // The result of a notification does not affect the resource's state.
             return CibChanges.Done(cib, cib.Status.With(next));
         }
 
@@ -115,7 +117,8 @@ internal static class OperationApply
         return CibChanges.Done(cib, cib.Status.With(next));
     }
 
-    // A monitor whose entries are gone was ended, by a stop at the latest: what it said before tells nothing of now.
+    // Returns true for the result of a recurring monitor that has been canceled, for example by a stop. Recording it
+    // could make a stopped resource appear to be running.
     private static bool IsEnded(ResourceHistory? history, HistoryEntry entry) => entry.Interval > TimeSpan.Zero
         && !(history?.Entries.Any(known => known.TransitionKey == entry.TransitionKey) ?? false);
 
@@ -138,7 +141,8 @@ internal static class OperationApply
             return CibChanges.Refuse(cib, $"nothing is known of {forget.Node}");
         }
 
-        // A monitor that still fails as before says nothing new: it must begin anew to be heard again.
+        // Remove failed monitors so that they are restarted. A monitor reports only changes, so it would not report a
+        // lasting failure again.
         var monitors = state.History
             .Where(history => history.ResourceId == forget.ResourceId)
             .SelectMany(history => history.Entries)
@@ -166,7 +170,8 @@ internal static class OperationApply
             bool Cleaned(string resource) => ids is null
                 ? failed.Contains(Bare(resource))
                 : ids.Contains(resource) || ids.Contains(Bare(resource));
-            // A node that cannot be looked at keeps what is known of it: what runs there is not forgotten.
+            // Keep the history of a node that cannot be probed. Otherwise resources that still run there would be
+            // started elsewhere.
             var canBeProbed = state is { IsMember: true, IsProcessUp: true } || state.Expected == "down";
             status = status.With(WithoutFailures(state, Cleaned) with
             {
@@ -179,17 +184,18 @@ internal static class OperationApply
         return CibChanges.Done(cib, status);
     }
 
-    /// <summary>A resource's id without an instance number.</summary>
+    /// <summary>Returns a resource ID without its clone instance number.</summary>
     public static string Bare(string resourceId)
     {
         var colon = resourceId.IndexOf(':', StringComparison.Ordinal);
         return colon < 0 ? resourceId : resourceId[..colon];
     }
 
-    /// <summary>True for the entry that keeps a resource's last failure, beside the newer ones.</summary>
+    /// <summary>Returns true for the entry that preserves a resource's last failure in addition to newer
+    /// results.</summary>
     public static bool IsFailureRecord(HistoryEntry entry) => entry.Id.EndsWith("_last_failure_0", StringComparison.Ordinal);
 
-    /// <summary>resource_operation_interval in milliseconds.</summary>
+    /// <summary>Returns the operation key RESOURCE_OPERATION_INTERVAL, with the interval in milliseconds.</summary>
     public static string KeyOf(string resourceId, HistoryEntry entry) =>
         string.Create(CultureInfo.InvariantCulture, $"{resourceId}_{entry.Operation}_{(long)entry.Interval.TotalMilliseconds}");
 
@@ -251,7 +257,8 @@ internal static class OperationApply
             .ToValueList(),
     };
 
-    // Keeps the entries of one resource that pass; the resource goes when none is left.
+    // Keeps only the entries of one resource that satisfy the predicate, and removes the resource's history if none
+    // remain.
     private static NodeState Map(NodeState state, string resourceId, Func<HistoryEntry, bool> keep) => state with
     {
         History = state.History

@@ -2,7 +2,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Apply;
 
-/// <summary>A role that was taken without being asked.</summary>
+/// <summary>Records a promotion that a virtual router made on its own, without an intent from the
+/// coordinator.</summary>
 internal static class RoleApply
 {
     private const string Taken = "0:0:0:taken-";
@@ -44,7 +45,7 @@ internal static class RoleApply
         return CibChanges.Done(cib, status);
     }
 
-    /// <summary>True where a taken role changed what is known of this resource on a node.</summary>
+    /// <summary>Returns true if the taken role changed the resource's history on the given node.</summary>
     public static bool Concerns(Cib cib, string node, CibChange.TakeRole take) =>
         cib.Status.Find(node)?.History.FirstOrDefault(item => item.ResourceId == take.ResourceId)?.Entries
             .Any(entry => entry.TransitionKey == Taken + take.Id) ?? false;
@@ -52,7 +53,7 @@ internal static class RoleApply
     private static bool IsPromoted(HistoryEntry entry) => entry is { Operation: "promote", ExitCode: 0 }
         or { Operation: "monitor", ExitCode: 8 };
 
-    // What was last done, recurring operations left aside.
+    // Returns the last finished, non-recurring operation.
     private static HistoryEntry? Last(ResourceHistory history) => history.Entries
         .Where(entry => entry.Interval == TimeSpan.Zero && entry.Status == OperationStatus.Done
             && !OperationApply.IsFailureRecord(entry))

@@ -4,7 +4,7 @@ using Ha.InformationBase.Xml;
 
 namespace Ha.InformationBase.Apply;
 
-/// <summary>Changes of tickets, which booth grants to one site at a time.</summary>
+/// <summary>Applies changes of tickets, which the booth ticket manager grants to one site at a time.</summary>
 internal static class TicketApply
 {
     public static ApplyResult Set(Cib cib, CibChange.SetTicket set)

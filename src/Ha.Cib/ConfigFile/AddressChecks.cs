@@ -4,11 +4,11 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>A virtual IP that is a node's own address would be taken from that node, and the node lost with it.
-/// </summary>
+/// <summary>Rejects a virtual IP that equals a node's own address. The cluster would remove the address from that node
+/// and make the node unreachable.</summary>
 public static class AddressChecks
 {
-    // Which parameter has the address, by agent.
+    // The name of the address parameter, by agent.
     private static readonly Dictionary<string, string> s_parameters = new(StringComparer.Ordinal)
     {
         ["ocf:heartbeat:IPaddr"] = "ip",
@@ -16,13 +16,13 @@ public static class AddressChecks
         ["ocf:heartbeat:IPv6addr"] = "ipv6addr",
     };
 
-    /// <summary>Checks the resources of OCF agents against all nodes.</summary>
+    /// <summary>Checks the resources of the standard OCF IP agents against the addresses of all nodes.</summary>
     internal static void Check(Configuration configuration, DiagnosticList diagnostics) =>
         Check(configuration, s_parameters, diagnostics);
 
-    /// <summary>Checks the resources of another agent.</summary>
+    /// <summary>Returns the same check for the resources of another agent.</summary>
     /// <param name="agent">The agent.</param>
-    /// <param name="parameter">Its parameter that has addresses, with commas between.</param>
+    /// <param name="parameter">The agent's parameter that holds a comma-separated list of addresses.</param>
     public static ConfigurationCheck Of(AgentName agent, string parameter)
     {
         var parameters = new Dictionary<string, string>(StringComparer.Ordinal) { [agent.ToString()] = parameter };
@@ -60,7 +60,7 @@ public static class AddressChecks
         }
     }
 
-    // "192.0.2.1", "192.0.2.1/24", or several of "192.0.2.1/24 dev eth1" with commas between.
+    // Accepts "192.0.2.1", "192.0.2.1/24", or a comma-separated list of entries like "192.0.2.1/24 dev eth1".
     private static IEnumerable<IPAddress> AddressesIn(string text) => text.Split(',')
         .Select(part => part.Trim().Split('/', ' ')[0])
         .Select(part => IPAddress.TryParse(part, out var address) ? address : null)

@@ -3,12 +3,13 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>Reads alerts.ID of a cluster file.</summary>
+/// <summary>Reads and validates an alerts.ID section of the cluster configuration file.</summary>
 internal static class AlertReader
 {
     private static readonly string[] s_events = ["nodes", "fencing", "resources", "attributes"];
 
-    // What each built-in way can be told, and what its recipients are; null for none.
+    // For each built-in alert type: its allowed parameters, and a description of its recipients for error messages
+    // (null if it takes no recipients).
     private static readonly (string Path, string[] Parameters, string? Recipients)[] s_builtIn =
     [
         (Alert.Mail, ["server", "tls", "from", "user", "password"], "addresses, such as ops@example.com"),
@@ -16,7 +17,6 @@ internal static class AlertReader
         (Alert.Journal, [], null),
     ];
 
-    /// <summary>One alert.</summary>
     public static Alert Read(string id, FileScope body)
     {
         var parameters = body.Object("params");

@@ -4,23 +4,24 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>What a cluster file says.</summary>
-/// <param name="Configuration">The configuration; null when there are errors.</param>
-/// <param name="Diagnostics">Errors and warnings, in the order of the text.</param>
+/// <summary>The result of reading a cluster configuration file.</summary>
+/// <param name="Configuration">The configuration; null if there are errors.</param>
+/// <param name="Diagnostics">Errors and warnings, in source order.</param>
 public sealed record ClusterFile(Configuration? Configuration, IReadOnlyList<Diagnostic> Diagnostics)
 {
-    /// <summary>True when it cannot be used.</summary>
+    /// <summary>True if the file has errors and cannot be used.</summary>
     public bool HasErrors => Configuration is null;
 }
 
-/// <summary>HOCON to configuration. Every mistake is reported with its place; nothing is half-read.</summary>
+/// <summary>Reads and validates a HOCON cluster configuration file. Every error is reported with its position, and a
+/// file with errors yields no configuration at all.</summary>
 public static class ClusterFileReader
 {
-    /// <summary>Reads a file and its drop-ins.</summary>
-    /// <param name="parts">The cluster file first, then conf.d in the order of names.</param>
-    /// <param name="files">Where included files come from.</param>
-    /// <param name="environment">What may be looked up outside.</param>
-    /// <param name="agents">What agents find wrong with it; null where nobody asks them.</param>
+    /// <summary>Reads a configuration file and its drop-in files.</summary>
+    /// <param name="parts">The main file first, then the files of conf.d sorted by name.</param>
+    /// <param name="files">The source of included files.</param>
+    /// <param name="environment">The environment variables that substitutions may use.</param>
+    /// <param name="agents">Additional agent-specific checks; null for none.</param>
     public static ClusterFile Read(
         IReadOnlyList<(string File, byte[] Bytes)> parts, IHoconFiles? files = null,
             HoconEnvironment? environment = null, AgentFileRules? agents = null)
@@ -66,16 +67,17 @@ public static class ClusterFileReader
             ]);
     }
 
-    // Old Macs end lines with a carriage return alone: a comment on the first line would be the whole file.
+    // Converts classic Mac line endings (CR only) to LF. Otherwise a comment on the first line would swallow the whole
+    // file.
     private static byte[] WithLines(byte[] bytes) => bytes.Contains((byte)'\n') || !bytes.Contains((byte)'\r')
         ? bytes : [.. bytes.Select(one => one == (byte)'\r' ? (byte)'\n' : one)];
 
-    /// <summary>Reads one text.</summary>
+    /// <summary>Reads a configuration from a single string.</summary>
     public static ClusterFile ReadText(
         string text, string file = "cluster.conf", AgentFileRules? agents = null) =>
         Read([(file, System.Text.Encoding.UTF8.GetBytes(text))], agents: agents);
 
-    // A warning of the language where the schema knows that it is an error.
+    // True for a HOCON syntax warning at a position where schema validation already reports an error.
     private static bool IsSaidBetter(Diagnostic diagnostic, ReadContext context) =>
         diagnostic.Severity == Severity.Warning
         && context.Diagnostics.Items.Any(item => item.Severity == Severity.Error && item.At == diagnostic.At);

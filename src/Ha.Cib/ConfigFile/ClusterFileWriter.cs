@@ -3,11 +3,11 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>Configuration to HOCON, in the form that <see cref="ClusterFileReader"/> reads. Comments, templates and the
-/// order of sections are those of the writer, not of the file that it was read from.</summary>
+/// <summary>Writes a configuration as HOCON that <see cref="ClusterFileReader"/> can read. The comments, HOCON
+/// templates and section order of the original file are not preserved.</summary>
 public static class ClusterFileWriter
 {
-    /// <summary>The text of a cluster file that says the same. Secrets are written as they are.</summary>
+    /// <summary>Returns the text of an equivalent cluster configuration file. Secrets are not redacted.</summary>
     public static string Write(Configuration configuration) =>
         HoconWriter.Document(ConfigurationTree.Of(configuration));
 }

@@ -3,8 +3,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>Finds what is wrong with a configuration: how somebody who knows an agent has a say when a cluster file is
-/// read.</summary>
+/// <summary>An additional validation that runs when a cluster configuration file is read. Agents use it to check their
+/// own resources.</summary>
 /// <param name="configuration">The configuration, as far as it could be read.</param>
-/// <param name="diagnostics">Where it says so.</param>
+/// <param name="diagnostics">Receives the errors and warnings.</param>
 public delegate void ConfigurationCheck(Configuration configuration, DiagnosticList diagnostics);

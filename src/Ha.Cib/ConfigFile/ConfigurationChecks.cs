@@ -3,11 +3,11 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>What must hold of a configuration as a whole: names that exist, orders without loops, fencing that can
-/// reach every node.</summary>
+/// <summary>Validates a configuration as a whole: IDs are unique, references resolve, order constraints have no cycles,
+/// and every node can be fenced.</summary>
 internal static class ConfigurationChecks
 {
-    // Longer chains of orders are not followed: the search is recursive.
+    // Limits the recursion depth of the cycle search. Longer chains of order constraints are not followed.
     private const int MaxChain = 1000;
 
     public static void Check(Configuration configuration, ReadContext context)
@@ -179,7 +179,7 @@ internal static class ConfigurationChecks
             return;
         }
 
-        // A device without a list says itself whom it can fence.
+        // A device without a host list reports its targets at run time, so coverage cannot be checked here.
         var lists = devices.Select(TargetsOf).ToList();
         if (lists.Exists(targets => targets.Count == 0))
         {

@@ -5,11 +5,11 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>A configuration as the object that a cluster file would hold: for writing it and for comparing two. The
-/// other direction is <see cref="ClusterFileReader"/>.</summary>
+/// <summary>Converts a configuration to the HOCON object tree of a cluster configuration file, for writing it or
+/// comparing two configurations. The inverse of <see cref="ClusterFileReader"/>.</summary>
 public static class ConfigurationTree
 {
-    /// <summary>The whole configuration.</summary>
+    /// <summary>Returns the HOCON tree of the whole configuration.</summary>
     public static HoconObject Of(Configuration configuration)
     {
         var all = configuration.Resources.SelectMany(ResourceTree.Of).ToList();
@@ -123,7 +123,7 @@ public static class ConfigurationTree
     }
 }
 
-/// <summary>Fields of an object while it is put together; what is empty is left out.</summary>
+/// <summary>A fluent builder for a HOCON object that omits null and empty fields.</summary>
 internal sealed class TreeFields
 {
     private readonly List<(string Name, HoconValue Value)> _fields = [];
@@ -158,7 +158,8 @@ internal sealed class TreeFields
         return values.Count == 0 ? this : Value(name, HoconWriter.List(values));
     }
 
-    /// <summary>Blocks of attributes: the plain one under its name, others under NAME-sets.</summary>
+    /// <summary>Writes attribute sets: the default set (no rule, no score) under NAME, and all others under NAME-sets.
+    /// Runtime overrides are omitted.</summary>
     public TreeFields Sets(string name, string plainId, ValueList<AttributeSet> sets)
     {
         var written = sets.Where(set => !set.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal)).ToList();

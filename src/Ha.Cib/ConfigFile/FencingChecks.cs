@@ -3,19 +3,21 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>Fencing that is reported as done, and after which the host may still work. Each is a warning that says
-/// why.</summary>
+/// <summary>Detects fencing configurations that can report success while the target node is still running. Most
+/// findings are warnings; a device that needs unfencing is an error.</summary>
 internal static class FencingChecks
 {
-    // Agents that look, wait or pretend. In a level with one that switches they have their place.
+    // Agents that report success without powering anything off. They are valid only in a fencing level that also has a
+    // real device.
     private static readonly string[] s_harmless = ["fence_heuristics_ping", "fence_dummy"];
 
-    // They take a host's key off the disks that all share, and each host must have put its own there before.
+    // These agents remove a node's reservation key from the shared disks, so each node must have registered its key
+    // first (unfencing).
     private static readonly string[] s_unfencing = ["fence_scsi", "fence_mpath"];
 
     private static readonly string[] s_switching = ["off", "reboot", "cycle", "diag"];
 
-    /// <summary>Checks all devices.</summary>
+    /// <summary>Checks all fence devices, and all uses of requires = unfencing.</summary>
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
     {
         var devices = configuration.Resources
@@ -47,18 +49,18 @@ internal static class FencingChecks
         }
     }
 
-    /// <summary>True for a device that can take from a host only what the host was given by it.</summary>
+    /// <summary>True if the device works only after unfencing, that is, after each node has registered with
+    /// it.</summary>
     public static bool NeedsUnfencing(Primitive device) => device.IsFencingDevice
         && (s_unfencing.Contains(device.Agent?.Type)
             || (device.Parameters.Written("provides") ?? device.Meta.Written("provides")) is { Value: "unfencing" });
 
-    /// <summary>What a person reads of a device that needs unfencing.</summary>
-    /// <param name="device">Its id and agent.</param>
+    /// <summary>Returns the error message for a device that needs unfencing, which is not supported.</summary>
     public static string CannotUnfence(Primitive device) =>
         $"'{device.Id}': {device.Agent?.Type} can fence nobody here: it needs unfencing (each host puts its key on the shared "
         + "disks before it uses them), which this version does not do";
 
-    /// <summary>What to do about it.</summary>
+    /// <summary>The suggested fix that accompanies <see cref="CannotUnfence"/>.</summary>
     public const string InsteadOfUnfencing = "take a device that switches the host off, or fence_sbd on a shared disk";
 
     private static void Unfencing(Primitive device, DiagnosticList diagnostics)
@@ -81,7 +83,8 @@ internal static class FencingChecks
             }
         }
 
-        // A message on a shared disk is nothing else: its sender waits until the reader must have obeyed.
+        // method=cycle is safe for fence_sbd: the sender of the poison pill waits until the target must have reset
+        // itself.
         if (device.Agent?.Type != "fence_sbd" && device.Parameters.Written("method") is { Value: "cycle" } method)
         {
             Warn(
@@ -90,7 +93,7 @@ internal static class FencingChecks
         }
     }
 
-    // One plug of a device for two nodes: who fences the one fences the other.
+    // Warns if two nodes map to the same plug, because fencing one node would also fence the other.
     private static void Plugs(Primitive device, DiagnosticList diagnostics)
     {
         if (device.Parameters.Written("pcmk_host_map") is not { Value: { } text } map)
@@ -107,7 +110,7 @@ internal static class FencingChecks
         }
     }
 
-    // Two devices for two nodes, and one address: one of them is somebody else's.
+    // Warns if two devices for different nodes have the same address, because one of them would fence the wrong node.
     private static void SameMachine(List<Primitive> devices, DiagnosticList diagnostics)
     {
         var alike = devices
@@ -118,7 +121,8 @@ internal static class FencingChecks
             .GroupBy(one => one.Place, one => one.Device, StringComparer.Ordinal);
         foreach (var (first, others) in alike.Select(group => (group.First(), group.Skip(1))))
         {
-            // A switch with many plugs is told the node's name; a board that is one machine's is not.
+            // Only devices with a single target are compared: a PDU with many plugs selects the plug by node name, but
+            // a BMC controls one machine.
             foreach (var other in others.Where(other =>
                 Targets(first) is [var one] && Targets(other) is [var two] && one != two))
             {

@@ -4,8 +4,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>Fencing devices of a cluster file: they become primitives of the class of fence agents, whose targets are
-/// parameters as Pacemaker names them.</summary>
+/// <summary>Reads the fence devices of a cluster configuration file. Each becomes a primitive of class stonith, with
+/// its targets and delays stored in Pacemaker's pcmk_* parameters.</summary>
 internal static class FencingReader
 {
     private const string HostList = "pcmk_host_list";
@@ -68,7 +68,7 @@ internal static class FencingReader
         }
     }
 
-    // Fence agents and Pacemaker read seconds and milliseconds.
+    // Formats the delay in seconds or milliseconds, the units that fence agents and Pacemaker accept.
     private static string? SecondsOf(TimeSpan? delay) => delay is not { } value ? null
         : value.Ticks % TimeSpan.TicksPerSecond == 0
             ? string.Create(CultureInfo.InvariantCulture, $"{value.TotalSeconds}s")

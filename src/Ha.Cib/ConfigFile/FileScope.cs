@@ -4,8 +4,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>An object of the cluster file while it is read: which fields were asked for, so that the others can be
-/// named. </summary>
+/// <summary>Gives typed, validating access to one HOCON object of the cluster configuration file. Tracks which fields
+/// were read, so that unknown keys can be reported.</summary>
 internal sealed class FileScope(HoconObject body, string path, ReadContext context)
 {
     private readonly HashSet<string> _known = new(StringComparer.Ordinal);
@@ -24,12 +24,12 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
 
     public static Origin OriginOf(Position at) => new(at.File, at.Line, at.Column);
 
-    /// <summary>Where a field's value stands; the object's own place where there is none.</summary>
+    /// <summary>Returns the position of a field's value, or of the object itself if the field is missing.</summary>
     public Position PlaceOf(string name) => body.Get(name)?.At ?? body.At;
 
     public string Join(string name) => path.Length == 0 ? name : $"{path}.{name}";
 
-    /// <summary>An object inside; null when there is none.</summary>
+    /// <summary>Returns a nested object; null if it is missing or has the wrong type.</summary>
     public FileScope? Object(string name)
     {
         _known.Add(name);
@@ -41,7 +41,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         };
     }
 
-    /// <summary>The objects inside of an object, by their ids; null values are left out.</summary>
+    /// <summary>Returns the objects inside the named object, with their IDs. Null values are skipped.</summary>
     public IEnumerable<(string Id, FileScope Body, Position At)> Objects(string name)
     {
         if (Object(name) is not { } scope)
@@ -67,7 +67,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         }
     }
 
-    /// <summary>The objects of a list of objects.</summary>
+    /// <summary>Returns the elements of a list of objects.</summary>
     public IEnumerable<FileScope> ObjectList(string name)
     {
         var value = Raw(name);
@@ -95,7 +95,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         }
     }
 
-    /// <summary>Text; null when there is none.</summary>
+    /// <summary>Returns a string field; null if it is missing or has the wrong type.</summary>
     public string? Text(string name)
     {
         _known.Add(name);
@@ -107,7 +107,8 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         };
     }
 
-    /// <summary>Text that must be there; empty after an error.</summary>
+    /// <summary>Returns a required string field. Reports an error and returns an empty string if it is
+    /// missing.</summary>
     public string Required(string name, string what)
     {
         if (Text(name) is { Length: > 0 } text)
@@ -123,7 +124,8 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         return "";
     }
 
-    /// <summary>A name that must exist somewhere in the file; null when there is none.</summary>
+    /// <summary>Returns a name that must be defined elsewhere in the file, and records it for the later reference
+    /// check. Returns null if the field is missing.</summary>
     public string? Name(string name, NameKind kind)
     {
         var text = Text(name);
@@ -135,7 +137,8 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         return text;
     }
 
-    /// <summary>Names that must exist somewhere in the file.</summary>
+    /// <summary>Returns a list of names that must be defined elsewhere in the file, and records them for the later
+    /// reference check.</summary>
     public ValueList<string> Names(string name, NameKind kind)
     {
         var texts = Texts(name);
@@ -149,7 +152,8 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         return texts;
     }
 
-    /// <summary>One of several words, whatever their case; null when there is none.</summary>
+    /// <summary>Returns a field that must be one of the given keywords, ignoring case; null if it is missing or
+    /// invalid.</summary>
     public string? Word(string name, params string[] words)
     {
         var text = Text(name);
@@ -183,7 +187,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         return value;
     }
 
-    /// <summary>A list of texts; a single text counts as one.</summary>
+    /// <summary>Returns a list of strings. A single string counts as a list of one.</summary>
     public ValueList<string> Texts(string name)
     {
         _known.Add(name);
@@ -216,14 +220,14 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         }
     }
 
-    /// <summary>The raw value.</summary>
+    /// <summary>Returns a field's value without validation; null if it is missing.</summary>
     public HoconValue? Raw(string name)
     {
         _known.Add(name);
         return body.Get(name);
     }
 
-    /// <summary>Every field that the section does not have is a mistake.</summary>
+    /// <summary>Reports an error for every field that the schema section does not define.</summary>
     public void RejectOthers(SchemaSection section)
     {
         string[] names = [.. section.Keys.Select(key => key.Name)];
@@ -232,12 +236,12 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         RejectOthers([.. names, "override"]);
     }
 
-    /// <summary>Every field but these is a mistake.</summary>
+    /// <summary>Reports an error for every field that is not in <paramref name="names"/>.</summary>
     public void RejectOthers(IReadOnlyCollection<string> names)
     {
         foreach (var unknown in body.Fields.Where(item => !names.Contains(item.Name, StringComparer.Ordinal)))
         {
-            // A path of keys gives the inner object the place of the key itself.
+            // With a dotted key (a.b = 1), the inner object has the same position as its key.
             var isDotted = unknown.At == body.At && path.Length > 0;
             var fix = isDotted
                 ? $"quote a name that has dots: \"{path[(path.LastIndexOf('.') + 1)..]}.{unknown.Name}\""
@@ -249,11 +253,11 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         }
     }
 
-    /// <summary>The blocks of attributes of one kind: the plain one, and those with rules or scores under NAME-sets.
-    /// </summary>
-    /// <param name="name">The field: params, meta, ...</param>
-    /// <param name="id">Id of the plain block.</param>
-    /// <param name="catalog">The names that may be set; null for any.</param>
+    /// <summary>Reads the attribute sets of one kind: the default set under NAME, and the sets with rules or scores
+    /// under NAME-sets.</summary>
+    /// <param name="name">The field, such as params or meta.</param>
+    /// <param name="id">The ID to give the default set.</param>
+    /// <param name="catalog">The allowed attributes; null to allow any name.</param>
     public ValueList<AttributeSet> Sets(string name, string id, IReadOnlyList<PropertyDefinition>? catalog)
     {
         var sets = new List<AttributeSet>();
@@ -279,8 +283,8 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         return sets.ToValueList();
     }
 
-    /// <summary>Names and values as a set of attributes, each checked by its definition. Names that the catalogue lacks
-    /// are errors, unless it is null: then any name may be set.</summary>
+    /// <summary>Reads this object as an attribute set and validates each value against its definition. A name that is
+    /// not in the catalog is an error; a null catalog allows any name. Returns null if the set is empty.</summary>
     public AttributeSet? Attributes(string id, IReadOnlyList<PropertyDefinition>? catalog)
     {
         var values = new List<NameValue>();
@@ -370,7 +374,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         return true;
     }
 
-    // The text of a field, when it is right for its kind.
+    // Returns the field's text if it is valid for the given kind; otherwise null.
     private string? Checked(string name, ValueKind kind) =>
         Text(name) is { } text && body.Get(name) is HoconScalar scalar
         && ValueChecks.Check(Join(name), new PropertyDefinition(name, kind, "", ""), scalar, Diagnostics)

@@ -3,20 +3,22 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>What a name may be: of a node, a resource, a constraint, a virtual router or anything else. Names go into
-/// commands, files, SQL and mails, so each entrance asks here: cluster files, changes, the command line.</summary>
+/// <summary>Validates the names of nodes, resources, constraints, virtual routers and other objects. Names end up in
+/// commands, files, SQL and email, so every input path uses these rules: configuration files, CIB changes and the
+/// command line.</summary>
 public static class NameChecks
 {
-    /// <summary>Longest name.</summary>
+    /// <summary>The maximum length of a name, in characters.</summary>
     public const int MaxLength = 256;
 
-    // Each means something to a shell, to SQL, to XML or to a file system.
+    // Each of these characters is special to a shell, SQL, XML or a file system.
     private const string Refused = "\"'`\\/$;|&<>";
 
-    /// <summary>What to do about a wrong name.</summary>
+    /// <summary>The suggested fix for an invalid name.</summary>
     public const string Fix = "use letters, digits, '_', '-', '.' and ':'";
 
-    /// <summary>What is wrong with a name, as the end of a sentence; null for a good one.</summary>
+    /// <summary>Returns the reason why a name is invalid, as a clause for an error message; null if it is
+    /// valid.</summary>
     public static string? Problem(string name) => name switch
     {
         "" => "it is empty",
@@ -29,16 +31,17 @@ public static class NameChecks
         _ => null,
     };
 
-    /// <summary>A name as messages show it.</summary>
+    /// <summary>Returns the name truncated and sanitized for use in a message.</summary>
     public static string Shown(string name) =>
         PlainText.Line(name.Length > MaxLength ? name[..MaxLength] + "..." : name);
 
-    /// <summary>The first wrong name of a configuration that came as values, not as a file; null for none.</summary>
+    /// <summary>Returns an error message for the first invalid name in a configuration that was not read from a file;
+    /// null if all names are valid.</summary>
     public static string? FirstProblem(Configuration configuration) => NamesOf(configuration)
         .Select(name => Problem(name) is { } problem ? $"'{Shown(name)}' cannot be a name: {problem}; {Fix}" : null)
         .FirstOrDefault(problem => problem is not null);
 
-    /// <summary>Says what is wrong with a name in a file.</summary>
+    /// <summary>Reports an error if a name in a configuration file is invalid.</summary>
     internal static void Check(string name, Position at, DiagnosticList diagnostics)
     {
         if (Problem(name) is { } problem)

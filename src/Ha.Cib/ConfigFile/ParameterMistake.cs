@@ -1,7 +1,7 @@
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>A parameter that makes no sense.</summary>
-/// <param name="Name">The parameter.</param>
-/// <param name="Text">What is wrong.</param>
-/// <param name="Fix">What to write instead; empty where the text says it.</param>
+/// <summary>An invalid resource parameter.</summary>
+/// <param name="Name">The parameter's name.</param>
+/// <param name="Text">The error message.</param>
+/// <param name="Fix">The suggested fix; empty if the message already contains it.</param>
 public sealed record ParameterMistake(string Name, string Text, string Fix);

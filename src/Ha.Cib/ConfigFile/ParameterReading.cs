@@ -4,13 +4,13 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>Parameters of an agent, read one by one; what is wrong is collected.</summary>
+/// <summary>Parses an agent's parameters one at a time and collects the validation errors.</summary>
 internal sealed class ParameterReading(ValueMap<string> parameters)
 {
-    /// <summary>What is wrong so far: one for each parameter.</summary>
+    /// <summary>The errors found so far, at most one for each parameter.</summary>
     public List<ParameterMistake> Mistakes { get; } = [];
 
-    /// <summary>A parameter that must be there.</summary>
+    /// <summary>Records an error if the parameter is missing or empty.</summary>
     public void Need(string name, string fix)
     {
         if (Text(name).Length == 0)
@@ -19,14 +19,15 @@ internal sealed class ParameterReading(ValueMap<string> parameters)
         }
     }
 
-    /// <summary>As it is; empty for none.</summary>
+    /// <summary>Returns the trimmed value; empty if the parameter is not set.</summary>
     public string Text(string name) => parameters.GetValueOrDefault(name)?.Trim() ?? "";
 
-    /// <summary>Texts with commas between.</summary>
+    /// <summary>Returns the items of a comma-separated value.</summary>
     public ValueList<string> Several(string name) => Text(name)
         .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).ToValueList();
 
-    /// <summary>A number.</summary>
+    /// <summary>Returns an integer in the inclusive range, or <paramref name="otherwise"/> if the parameter is unset or
+    /// invalid.</summary>
     public int Number(string name, int least, int most, int otherwise)
     {
         var text = Text(name);
@@ -45,7 +46,7 @@ internal sealed class ParameterReading(ValueMap<string> parameters)
         return otherwise;
     }
 
-    /// <summary>Yes or no.</summary>
+    /// <summary>Returns a boolean, or <paramref name="otherwise"/> if the parameter is unset or invalid.</summary>
     public bool Flag(string name, bool otherwise)
     {
         var text = Text(name);
@@ -57,7 +58,8 @@ internal sealed class ParameterReading(ValueMap<string> parameters)
         return HoconUnits.Boolean(text) ?? otherwise;
     }
 
-    /// <summary>One of some words.</summary>
+    /// <summary>Returns one of the given keywords, or <paramref name="otherwise"/> if the parameter is unset or
+    /// invalid.</summary>
     public string Word(string name, string otherwise, params string[] words)
     {
         var text = Text(name);
@@ -70,7 +72,8 @@ internal sealed class ParameterReading(ValueMap<string> parameters)
         return otherwise;
     }
 
-    /// <summary>A length of time; a bare number is seconds.</summary>
+    /// <summary>Returns a duration in the inclusive range, or <paramref name="otherwise"/> if the parameter is unset or
+    /// invalid. A number without a unit means seconds.</summary>
     public TimeSpan Length(string name, TimeSpan otherwise, TimeSpan least, TimeSpan most)
     {
         var text = Text(name);
@@ -88,10 +91,10 @@ internal sealed class ParameterReading(ValueMap<string> parameters)
         return otherwise;
     }
 
-    /// <summary>Notes a mistake, the first of each parameter.</summary>
+    /// <summary>Records an error, unless the parameter already has one.</summary>
     /// <param name="name">The parameter.</param>
-    /// <param name="text">What is wrong; empty where the value alone says it.</param>
-    /// <param name="fix">What to write instead.</param>
+    /// <param name="text">The explanation; empty if showing the value is enough.</param>
+    /// <param name="fix">The suggested fix.</param>
     public void Wrong(string name, string text, string fix)
     {
         if (!Mistakes.Exists(mistake => mistake.Name == name))

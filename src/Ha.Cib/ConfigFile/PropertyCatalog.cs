@@ -3,28 +3,28 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>What kind of value a name takes.</summary>
+/// <summary>The type of value that a configuration key takes.</summary>
 public enum ValueKind
 {
-    /// <summary>Any text.</summary>
+    /// <summary>Any string.</summary>
     Text,
 
-    /// <summary>true, false, yes, no, on, off.</summary>
+    /// <summary>A boolean: true, false, yes, no, on or off.</summary>
     Boolean,
 
-    /// <summary>A whole number.</summary>
+    /// <summary>An integer.</summary>
     Integer,
 
-    /// <summary>A length of time with its unit.</summary>
+    /// <summary>A duration with a unit.</summary>
     Duration,
 
-    /// <summary>A number of bytes with its unit.</summary>
+    /// <summary>A size in bytes with a unit.</summary>
     Size,
 
-    /// <summary>A whole number, INFINITY or -INFINITY.</summary>
+    /// <summary>An integer, INFINITY or -INFINITY.</summary>
     Score,
 
-    /// <summary>One of several words.</summary>
+    /// <summary>One keyword from a fixed list.</summary>
     Word,
 
     /// <summary>A percentage.</summary>
@@ -37,22 +37,23 @@ public enum ValueKind
     Object,
 }
 
-/// <summary>A name that may be set.</summary>
-/// <param name="Name">Its present name.</param>
-/// <param name="Kind">What it takes.</param>
-/// <param name="Default">What holds where it is not set; empty for nothing.</param>
-/// <param name="Meaning">In a sentence.</param>
-/// <param name="Words">The words of a <see cref="ValueKind.Word"/>.</param>
-/// <param name="Alias">An older name; null for none.</param>
+/// <summary>The definition of a configuration key.</summary>
+/// <param name="Name">The key's name.</param>
+/// <param name="Kind">The type of its value.</param>
+/// <param name="Default">The default value; empty for none.</param>
+/// <param name="Meaning">A one-sentence description for the reference.</param>
+/// <param name="Words">The allowed keywords of a <see cref="ValueKind.Word"/>.</param>
+/// <param name="Alias">A legacy name that is also accepted; null for none.</param>
 public sealed record PropertyDefinition(
     string Name, ValueKind Kind, string Default, string Meaning, ValueList<string> Words = default,
         string? Alias = null);
 
-/// <summary>Every name that a cluster file may set, with its default and meaning: one place for readers, checks and
-/// reference.conf. Names are Pacemaker's.</summary>
+/// <summary>Defines all cluster options, meta attributes and operation attributes, with their defaults and
+/// descriptions. The readers, the validation and reference.conf all use these tables. The names follow
+/// Pacemaker.</summary>
 public static class PropertyCatalog
 {
-    /// <summary>Cluster options.</summary>
+    /// <summary>The cluster options.</summary>
     public static IReadOnlyList<PropertyDefinition> Cluster { get; } =
     [
         new("no-quorum-policy", ValueKind.Word, "stop", "What a partition without quorum does with what it runs",
@@ -120,23 +121,23 @@ public static class PropertyCatalog
         new("have-watchdog", ValueKind.Boolean, "false", "Whether watchdogs are there; the nodes say it themselves where fencing-watchdog-timeout is set"),
     ];
 
-    /// <summary>True for a name among the cluster options under which an agent keeps something for itself, such as the
-    /// state of a replication: it has underscores, which the cluster's own names have not, and is none of those
-    /// misspelled.</summary>
+    /// <summary>True for a cluster property that an agent uses for its own data, such as replication state. Such a name
+    /// contains an underscore, which built-in options never do, and is not a likely misspelling of a built-in
+    /// option.</summary>
     public static bool IsOfAgent(string name) =>
         name.Contains('_', StringComparison.Ordinal) && name.Replace('_', '-') is var dashed
         && !Cluster.Any(known => known.Name == dashed || known.Alias == dashed)
         && Suggestion.Nearest(
             dashed, Cluster.SelectMany(known => new[] { known.Name, known.Alias ?? known.Name })) is null;
 
-    /// <summary>What a resource's processes may use, each kept as the meta attribute limit-NAME.</summary>
+    /// <summary>The limits for a resource's processes. Each is stored as the meta attribute limit-NAME.</summary>
     public static IReadOnlyList<PropertyDefinition> Limits { get; } =
     [
         new("memory", ValueKind.Size, "", "Memory that they may use together, such as 2GB: what wants more is killed"),
         new("tasks", ValueKind.Integer, "", "Processes and threads that there may be: what wants more is refused"),
     ];
 
-    /// <summary>Meta attributes of resources.</summary>
+    /// <summary>The meta attributes of resources.</summary>
     public static IReadOnlyList<PropertyDefinition> Meta { get; } =
     [
         new("priority", ValueKind.Score, "0", "Who goes first when not all can run"),
@@ -176,7 +177,7 @@ public static class PropertyCatalog
         new("description", ValueKind.Text, "", "For people"),
     ];
 
-    /// <summary>Attributes of operations.</summary>
+    /// <summary>The attributes of operations.</summary>
     public static IReadOnlyList<PropertyDefinition> Operation { get; } =
     [
         new("name", ValueKind.Text, "", "The action, where the key is another word"),
@@ -194,7 +195,7 @@ public static class PropertyCatalog
         new("description", ValueKind.Text, "", "For people"),
     ];
 
-    /// <summary>corosync's quorum section.</summary>
+    /// <summary>The keys of corosync's quorum section.</summary>
     public static IReadOnlyList<PropertyDefinition> Quorum { get; } =
     [
         new("two-node", ValueKind.Boolean, "false", "Two nodes: one alone keeps quorum"),
@@ -204,7 +205,7 @@ public static class PropertyCatalog
         new("expected-votes", ValueKind.Integer, "", "Votes that are expected"),
     ];
 
-    /// <summary>corosync's totem section.</summary>
+    /// <summary>The keys of corosync's totem section.</summary>
     public static IReadOnlyList<PropertyDefinition> Totem { get; } =
     [
         new("token", ValueKind.Duration, "3s", "A node that is silent so long counts as lost"),

@@ -2,7 +2,7 @@ using Ha.Hocon;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>What a name in a cluster file must be the name of.</summary>
+/// <summary>The kind of object that a name in a cluster configuration file must refer to.</summary>
 internal enum NameKind
 {
     /// <summary>A node.</summary>
@@ -11,22 +11,21 @@ internal enum NameKind
     /// <summary>A resource, group, clone, template or tag.</summary>
     Resource,
 
-    /// <summary>A fencing device.</summary>
+    /// <summary>A fence device.</summary>
     Device,
 
-    /// <summary>A template of primitives.</summary>
+    /// <summary>A resource template.</summary>
     Template,
 }
 
-/// <summary>A name that was written, and where.</summary>
+/// <summary>A reference by name in a configuration file, with its position and key path for error messages.</summary>
 internal sealed record NameReference(NameKind Kind, string Name, Position At, string Path);
 
-/// <summary>What is collected while a cluster file is read.</summary>
+/// <summary>Collects diagnostics and name references while a cluster configuration file is read.</summary>
 internal sealed class ReadContext
 {
-    /// <summary>What is wrong.</summary>
     public DiagnosticList Diagnostics { get; } = new();
 
-    /// <summary>Names to look up once everything was read.</summary>
+    /// <summary>The names to resolve after the whole file has been read.</summary>
     public List<NameReference> References { get; } = [];
 }

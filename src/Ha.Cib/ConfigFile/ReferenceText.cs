@@ -4,14 +4,14 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>The text of hocon/reference.conf: every key with its default, its kind and its meaning. It is a cluster
-/// file by itself: what is not a comment sets each option to its default.</summary>
+/// <summary>Generates hocon/reference.conf, which lists every key with its default, type and description. The output is
+/// itself a valid configuration file whose uncommented lines set options to their defaults.</summary>
 public static class ReferenceText
 {
     private const int MeaningColumn = 44;
 
-    /// <summary>The whole text.</summary>
-    /// <param name="agents">The agents that are part of the program.</param>
+    /// <summary>Returns the complete reference text.</summary>
+    /// <param name="agents">The built-in agents.</param>
     public static string Write(IEnumerable<AgentMetadata> agents, IEnumerable<AgentSection>? sections = null)
     {
         var text = new StringBuilder();
@@ -51,7 +51,7 @@ public static class ReferenceText
         return text.ToString();
     }
 
-    /// <summary>The text about one agent: its parameters.</summary>
+    /// <summary>Returns the reference text for one agent's parameters.</summary>
     public static string Agent(AgentMetadata agent)
     {
         var text = new StringBuilder();

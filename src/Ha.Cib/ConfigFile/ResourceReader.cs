@@ -3,10 +3,10 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>Resources, groups, clones and fencing devices of a cluster file.</summary>
+/// <summary>Reads the resources, groups, clones and fence devices of a cluster configuration file.</summary>
 internal static class ResourceReader
 {
-    /// <summary>What an operation may be, in a cluster file and in an import.</summary>
+    /// <summary>The valid operation names, for configuration files and for imports.</summary>
     public static readonly string[] Actions =
     [
         "start", "stop", "monitor", "promote", "demote", "notify", "migrate_to", "migrate_from", "reload",
@@ -40,7 +40,7 @@ internal static class ResourceReader
             }
         }
 
-        // Fencing devices come last, so that what people see first is what they run.
+        // Fence devices come last, so that listings show the user's own resources first.
         return order.Where(id => !used.ContainsKey(id)).Select(id => (Resource)primitives[id])
             .Concat(groups.Values.Where(group => !used.ContainsKey(group.Id)))
             .Concat(clones)
@@ -63,7 +63,7 @@ internal static class ResourceReader
         };
     }
 
-    /// <summary>The operations of a primitive or device.</summary>
+    /// <summary>Reads the operations of a primitive or fence device.</summary>
     public static IEnumerable<OperationDefinition> OperationsOf(string id, FileScope body)
     {
         var seen = new Dictionary<(string, TimeSpan), Position>();
@@ -134,7 +134,8 @@ internal static class ResourceReader
         return primitive;
     }
 
-    // As meta attributes they go where every program of the cluster can keep them.
+    // Limits are stored as meta attributes, because daemons of older versions preserve unknown attributes but reject
+    // unknown fields.
     private static ValueList<AttributeSet> WithLimits(string id, ValueList<AttributeSet> meta, AttributeSet? limits)
     {
         if (limits is null or { Values.Count: 0 })

@@ -3,18 +3,18 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>Rules of a cluster file. The attribute names are Pacemaker's; the kind of an expression shows by its keys:
-/// attribute, name (of an operation), class, provider or type (of an agent), expressions (a rule inside), else a date.
-/// </summary>
+/// <summary>Reads the rules of a cluster configuration file, using Pacemaker's attribute names. The keys of an
+/// expression determine its kind: expressions (nested rule); attribute (node attribute); name (operation); class,
+/// provider or type (agent); otherwise a date.</summary>
 internal static class RuleReader
 {
-    // Deeper rules are nobody's intent.
+    // Limits recursion. No real configuration nests rules this deeply.
     private const int MaxDepth = 16;
 
-    /// <summary>The rule in a field; null when there is none.</summary>
+    /// <summary>Reads the rule in a field; null if the field is missing.</summary>
     public static Rule? Read(FileScope scope, string name) => scope.Object(name) is { } body ? RuleOf(body, 0) : null;
 
-    /// <summary>The rules of a list of rules.</summary>
+    /// <summary>Reads a field that holds a list of rules.</summary>
     public static ValueList<Rule> ReadAll(FileScope scope, string name) =>
         scope.ObjectList(name).Select(body => RuleOf(body, 0)).ToValueList();
 

@@ -3,7 +3,7 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>Rules as a cluster file would hold them.</summary>
+/// <summary>Converts rules to their HOCON form in a cluster configuration file.</summary>
 internal static class RuleTree
 {
     public static TreeFields Of(Rule rule) =>

@@ -3,18 +3,19 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>One kind of object in a cluster file.</summary>
-/// <param name="Path">Where it stands; words in capitals are names to choose.</param>
-/// <param name="Meaning">In a sentence.</param>
-/// <param name="Keys">The keys that it may have.</param>
+/// <summary>The schema of one kind of object in a cluster configuration file.</summary>
+/// <param name="Path">The object's key path; uppercase parts are placeholders for user-chosen names.</param>
+/// <param name="Meaning">A one-sentence description for the reference.</param>
+/// <param name="Keys">The allowed keys.</param>
 public sealed record SchemaSection(string Path, string Meaning, IReadOnlyList<PropertyDefinition> Keys);
 
-/// <summary>The objects of a cluster file with all their keys: one place for readers and reference.conf. The names that
-/// properties, meta attributes and operations may have are in <see cref="PropertyCatalog"/>; constraints and rules, which
-/// XML has with the same keys, have tables.</summary>
+/// <summary>Defines the sections of a cluster configuration file and their keys, for the readers and for
+/// reference.conf. Cluster options, meta attributes and operation attributes are in <see cref="PropertyCatalog"/>.
+/// Constraints and rules share their keys with the XML format and are defined in <c>ConstraintTables</c> and
+/// <c>RuleTables</c>.</summary>
 public static class SchemaCatalog
 {
-    /// <summary>The whole file.</summary>
+    /// <summary>The top-level keys of the file.</summary>
     public static SchemaSection Root { get; } =
         new("", "The whole file; other names must begin with _: those are templates",
     [
@@ -40,7 +41,7 @@ public static class SchemaCatalog
         Object("vrrp", "Virtual routers without a cluster, for `ha vrrp run`"),
     ]);
 
-    /// <summary>cluster.</summary>
+    /// <summary>The schema of the cluster section.</summary>
     public static SchemaSection Cluster { get; } = new("cluster", "Name and options of the cluster",
     [
         Text("name", "The cluster's name"),
@@ -48,7 +49,7 @@ public static class SchemaCatalog
         Object("properties-sets", "The same with rules, by id"),
     ]);
 
-    /// <summary>A node.</summary>
+    /// <summary>The schema of a node.</summary>
     public static SchemaSection Node { get; } = new("nodes.NAME", "A host, by its name",
     [
         Text("id", "Its number in corosync.conf; must be there"),
@@ -60,7 +61,7 @@ public static class SchemaCatalog
         Object("utilization-sets", "The same with rules, by id"),
     ]);
 
-    /// <summary>A resource.</summary>
+    /// <summary>The schema of a primitive resource.</summary>
     public static SchemaSection Resource { get; } = new("resources.ID", "Something that the cluster runs",
     [
         Text("agent",
@@ -73,11 +74,11 @@ public static class SchemaCatalog
         Object("op", "Operations: the key is the action, or any word with name = ACTION"),
     ]);
 
-    /// <summary>What a resource's processes may use.</summary>
+    /// <summary>The schema of the limits for a resource's processes.</summary>
     public static SchemaSection Limits { get; } =
         new("resources.ID.limits", "What the processes of a resource may use", PropertyCatalog.Limits.ToValueList());
 
-    /// <summary>A group.</summary>
+    /// <summary>The schema of a group.</summary>
     public static SchemaSection Group { get; } =
         new("groups.ID", "Resources that run together and start one after the other",
     [
@@ -85,14 +86,14 @@ public static class SchemaCatalog
         .. BlocksOf("meta", "Meta attributes"),
     ]);
 
-    /// <summary>A clone.</summary>
+    /// <summary>The schema of a clone.</summary>
     public static SchemaSection Clone { get; } = new("clones.ID", "A resource or group that runs on several nodes",
     [
         Text("of", "Id of the resource or group; must be there"),
         .. BlocksOf("meta", "Meta attributes: clone-max, promotable and so on"),
     ]);
 
-    /// <summary>A fencing device.</summary>
+    /// <summary>The schema of a fence device.</summary>
     public static SchemaSection Device { get; } = new("fencing.ID", "A fencing device",
     [
         Text("agent", "A fence agent such as fence_ipmilan; must be there"),
@@ -105,7 +106,7 @@ public static class SchemaCatalog
         Object("op", "Operations: monitor with its interval and timeout"),
     ]);
 
-    /// <summary>A block of attributes with a rule.</summary>
+    /// <summary>The schema of an attribute set with a rule or a score.</summary>
     public static SchemaSection AttributeBlock { get; } = new("PLACE-sets.ID", "Names and values that hold by a rule",
     [
         Object("rule", "When they hold; always where not set"),
@@ -113,7 +114,7 @@ public static class SchemaCatalog
         Object("values", "The names and values"),
     ]);
 
-    /// <summary>An alert.</summary>
+    /// <summary>The schema of an alert.</summary>
     public static SchemaSection Alert { get; } = new("alerts.ID", "Who is told of events, and how",
     [
         Text("path", "A program, on every node: the coordinator calls it, as root; or ha:mail, ha:webhook, ha:journal; must be there"),
@@ -126,7 +127,7 @@ public static class SchemaCatalog
         Object("params", "What a program finds in its environment; for the others see alerts.ID.params"),
     ]);
 
-    /// <summary>What the built-in ways of an alert are told.</summary>
+    /// <summary>The parameters of the built-in alert types ha:mail and ha:webhook.</summary>
     public static SchemaSection AlertParameters { get; } = new("alerts.ID.params", "Settings of ha:mail and ha:webhook",
     [
         Text("server", "Mail: HOST or HOST:PORT; localhost:25 where not set"),
@@ -138,7 +139,7 @@ public static class SchemaCatalog
         Text("secret", "Webhook: its value, written as a password is"),
     ]);
 
-    /// <summary>All sections, in the order of the reference.</summary>
+    /// <summary>All sections, in the order in which reference.conf lists them.</summary>
     public static IReadOnlyList<SchemaSection> All =>
     [
         Root, Cluster, Node, Resource, Limits, Group, Clone, Device, .. ConstraintSection.Known.Sections,

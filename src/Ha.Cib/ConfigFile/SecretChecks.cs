@@ -2,24 +2,24 @@ using Ha.Hocon;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>Which parameters are secrets, and whether they stand in plain text. References (secret://, file://,
-/// cred://) are kept as written: the node that uses them looks them up.</summary>
+/// <summary>Identifies secret parameters, masks their values, and warns about secrets in plain text. References
+/// (secret://, file://, cred://) are stored as written and resolved by the node that uses them.</summary>
 public static class SecretChecks
 {
     private static readonly string[] s_references = ["secret://", "file://", "cred://"];
 
-    /// <summary>True for a name whose value no output may show.</summary>
+    /// <summary>True if the parameter's value is a secret and must never be displayed.</summary>
     public static bool IsSecret(string name) => SecretNames.Has(name);
 
-    /// <summary>A value as outputs may show it.</summary>
+    /// <summary>Returns the value for display, with plain-text secrets masked.</summary>
     public static string Shown(string name, string value) =>
         IsSecret(name) && !IsReference(value) && value.Length > 0 ? "*****" : value;
 
-    /// <summary>True for a value that names a place where the secret is, and is none itself.</summary>
+    /// <summary>True if the value is a reference to a secret rather than the secret itself.</summary>
     public static bool IsReference(string value) =>
         s_references.Any(prefix => value.StartsWith(prefix, StringComparison.Ordinal));
 
-    // Such as ssl_key: where the key is, not what it is.
+    // A parameter such as ssl_key often holds the path of a key file, not the key itself.
     private static bool IsPathOfKey(string name, string value) =>
         name.EndsWith("key", StringComparison.OrdinalIgnoreCase) && value.StartsWith('/');
 

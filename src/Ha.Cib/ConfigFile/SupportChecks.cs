@@ -3,8 +3,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>What a configuration asks for that this version reads, keeps and shows, and does not act on yet. Each is a
-/// warning, so that nobody rests on it. Whoever makes one of them work takes its line out of here.</summary>
+/// <summary>Warns about settings that are parsed, stored and displayed but not implemented, so that users do not rely
+/// on them. When you implement a setting, remove it from these lists.</summary>
 internal static class SupportChecks
 {
     private static readonly string[] s_options =
@@ -15,14 +15,14 @@ internal static class SupportChecks
         "shutdown-lock-limit",
     ];
 
-    // Nodes behind a connection need an executor that speaks to them.
+    // Remote and guest nodes would need a remote executor, which is not implemented.
     private static readonly string[] s_metaAttributes =
     [
         "container-attribute-target", "remote-node", "remote-addr", "remote-port", "remote-connect-timeout",
         "remote-allow-migrate",
     ];
 
-    /// <summary>False for a cluster option that is kept and changes nothing.</summary>
+    /// <summary>False for a cluster option that is stored but has no effect.</summary>
     public static bool IsActedOn(PropertyDefinition option) => !s_options.Contains(option.Name, StringComparer.Ordinal)
         && !option.Meaning.StartsWith("Read for compatibility", StringComparison.Ordinal);
 

@@ -4,17 +4,18 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>Whether a text is right for what it is set for.</summary>
+/// <summary>Validates and normalizes configuration values according to their definitions.</summary>
 internal static class ValueChecks
 {
-    /// <summary>False, with a diagnostic, when it is not.</summary>
+    /// <summary>Returns true if the value is valid. Otherwise adds an error and returns false.</summary>
     public static bool Check(string path, PropertyDefinition definition, HoconScalar scalar, DiagnosticList diagnostics)
     {
         var text = scalar.Text;
         var error = ErrorOf(definition, text);
         if (error.Length > 0)
         {
-            // "a duration needs a unit: 10s or 10ms?" is what is wrong and what to write.
+            // A duration error such as "a duration needs a unit: 10s or 10ms?" is split at the colon into the message
+            // and the fix.
             var (what, fix) = error.IndexOf(": ", StringComparison.Ordinal) is > 0 and var at
                 && definition.Kind == ValueKind.Duration
                 ? (error[..at], error[(at + 2)..])
@@ -35,8 +36,8 @@ internal static class ValueChecks
         return true;
     }
 
-    /// <summary>The same value in the one form that everybody behind the reader has to know: true and false, and
-    /// durations in their largest exact unit.</summary>
+    /// <summary>Returns the canonical form of a value, so that later code handles only one spelling: booleans become
+    /// true or false, and durations use their largest exact unit.</summary>
     public static string Normal(PropertyDefinition definition, string text) => definition.Kind switch
     {
         ValueKind.Boolean when HoconUnits.Boolean(text) is { } flag => flag ? "true" : "false",

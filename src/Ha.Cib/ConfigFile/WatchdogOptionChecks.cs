@@ -3,11 +3,12 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>Where people rest on watchdogs (fencing-watchdog-timeout), and a lost node would stay unclean all the same.
-/// </summary>
+/// <summary>Warns if fencing-watchdog-timeout is set but cannot take effect, so that a lost node would stay
+/// unclean.</summary>
 internal static class WatchdogOptionChecks
 {
-    /// <summary>True where watchdogs make lost nodes harmless; else each reason is a warning.</summary>
+    /// <summary>Returns true if watchdog fencing is configured and effective. If it is configured but cannot work, adds
+    /// a warning with the reason.</summary>
     public static bool Check(Configuration configuration, DiagnosticList diagnostics)
     {
         if (WatchdogPromise.Asked(configuration) is null)

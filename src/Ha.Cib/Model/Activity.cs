@@ -2,23 +2,24 @@ using Ha.InformationBase.Apply;
 
 namespace Ha.InformationBase.Model;
 
-/// <summary>What is known of whether something runs on a node. There is no "no" but <see cref="Stopped"/>.</summary>
+/// <summary>Whether a resource is running on a node. Only <see cref="Stopped"/> proves that it is not.</summary>
 public enum Activity
 {
-    /// <summary>Surely not: a stop succeeded, or a look found nothing.</summary>
+    /// <summary>The resource is not running: a stop succeeded, or a probe found it stopped.</summary>
     Stopped,
 
-    /// <summary>It may run: something is under way, or failed, or could not look.</summary>
+    /// <summary>The resource may be running: an operation is pending or failed, or there is no probe result.</summary>
     Unknown,
 
-    /// <summary>It runs.</summary>
+    /// <summary>The resource is running.</summary>
     Started,
 
-    /// <summary>It runs promoted.</summary>
+    /// <summary>The resource is running in the promoted role.</summary>
     Promoted,
 }
 
-/// <summary>Does it run there? Whoever asks that of what agents said asks here, so that all get one answer.</summary>
+/// <summary>Derives from the operation history whether a resource is running on a node. All code should use this class,
+/// so that it reaches the same answer.</summary>
 public static class ActivityChecks
 {
     private const int NotInstalled = 5;
@@ -27,7 +28,7 @@ public static class ActivityChecks
     private const int Degraded = 190;
     private const int DegradedPromoted = 191;
 
-    /// <summary>What a resource's history says of one node.</summary>
+    /// <summary>Returns the activity that a resource's history on one node shows.</summary>
     public static Activity Of(ResourceHistory history)
     {
         HistoryEntry? last = null;
@@ -49,7 +50,7 @@ public static class ActivityChecks
         return last is null ? Activity.Unknown : After(last);
     }
 
-    /// <summary>What the end of one operation, a recurring one aside, says.</summary>
+    /// <summary>Returns the activity after one finished, non-recurring operation.</summary>
     public static Activity After(HistoryEntry entry) => (entry.Operation, entry.ExitCode) switch
     {
         ("stop", 0) when entry.Status == OperationStatus.Done => Activity.Stopped,
@@ -62,19 +63,21 @@ public static class ActivityChecks
         _ => Activity.Unknown,
     };
 
-    /// <summary>Resources that may run on a node, by their ids. What watches fencing devices is none: a device may be
-    /// watched from several nodes at once.</summary>
+    /// <summary>Returns the IDs of the resources that may be running on a node. Fence devices are excluded, because
+    /// several nodes can safely monitor one at the same time.</summary>
     public static IEnumerable<string> MayRun(NodeState state) => state.History
         .Where(history => !history.Agent.IsFencing && Of(history) != Activity.Stopped)
         .Select(history => history.ResourceId);
 
-    /// <summary>Whether it was last seen active, as changes of the log ask it.</summary>
-    /// <remarks>Nodes of two neighbouring releases apply the same log and compare what came out, so this answer stays
-    /// as it is: what has to be safe asks <see cref="Of"/>.</remarks>
+    /// <summary>Returns true if the last finished operation left the resource active. Used when applying log
+    /// entries.</summary>
+    /// <remarks>Do not change this logic: nodes of adjacent releases apply the same log and compare digests of the
+    /// result. Safety decisions use <see cref="Of"/> instead.</remarks>
     internal static bool WasActive(ResourceHistory history) =>
         LastDone(history) is { ExitCode: 0 or RunningPromoted, Operation: not "stop" };
 
-    /// <summary>Whether it was last seen promoted, as changes of the log ask it.</summary>
+    /// <summary>Returns true if the last finished operation left the resource promoted. Used when applying log entries,
+    /// so it must not change between releases.</summary>
     internal static bool WasPromoted(ResourceHistory history) => LastDone(history)
         is { ExitCode: 0, Operation: "promote" } or { ExitCode: RunningPromoted, Operation: "monitor" };
 

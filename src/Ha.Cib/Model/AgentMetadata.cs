@@ -1,70 +1,70 @@
 namespace Ha.InformationBase.Model;
 
-/// <summary>What an agent says of itself.</summary>
+/// <summary>An agent's metadata: its description, parameters and actions.</summary>
 public sealed record AgentMetadata
 {
-    /// <summary>The agent.</summary>
+    /// <summary>The agent that this metadata describes.</summary>
     public required AgentName Agent { get; init; }
 
-    /// <summary>What it keeps running, in a few words; empty where nobody said.</summary>
+    /// <summary>A short description of what the agent manages; empty if there is none.</summary>
     public string Meaning { get; init; } = "";
 
-    /// <summary>Its parameters.</summary>
+    /// <summary>The parameters that the agent accepts.</summary>
     public ValueList<AgentParameter> Parameters { get; init; }
 
-    /// <summary>Its actions.</summary>
+    /// <summary>The actions that the agent supports.</summary>
     public ValueList<AgentAction> Actions { get; init; }
 }
 
-/// <summary>One parameter of an agent.</summary>
+/// <summary>A parameter in an agent's metadata.</summary>
 public sealed record AgentParameter
 {
-    /// <summary>Its name.</summary>
+    /// <summary>The parameter's name.</summary>
     public required string Name { get; init; }
 
-    /// <summary>In a sentence; empty where nobody said.</summary>
+    /// <summary>A one-sentence description; empty if there is none.</summary>
     public string Meaning { get; init; } = "";
 
-    /// <summary>string, boolean, integer, second, select, ..., as the agent writes it.</summary>
+    /// <summary>The type as the agent declares it, such as string, boolean, integer, second or select.</summary>
     public string Type { get; init; } = "string";
 
-    /// <summary>Nothing works without it.</summary>
+    /// <summary>True if the parameter is required.</summary>
     public bool IsRequired { get; init; }
 
-    /// <summary>No two resources may have the same value.</summary>
+    /// <summary>True if no two resources may have the same value.</summary>
     public bool IsUnique { get; init; }
 
-    /// <summary>It may change without a restart.</summary>
+    /// <summary>True if the value can change without a restart of the resource.</summary>
     public bool IsReloadable { get; init; }
 
-    /// <summary>No output may show it.</summary>
+    /// <summary>True if the value is sensitive and must not appear in any output.</summary>
     public bool IsPrivate { get; init; }
 
-    /// <summary>It should not be used any more.</summary>
+    /// <summary>True if the parameter is deprecated.</summary>
     public bool IsDeprecated { get; init; }
 
-    /// <summary>The parameter to use instead of this one; null for none.</summary>
+    /// <summary>The name of the parameter that replaces this one; null if there is none.</summary>
     public string? ReplacedBy { get; init; }
 
-    /// <summary>What holds where it is not set; null for nothing.</summary>
+    /// <summary>The default value; null if there is none.</summary>
     public string? Default { get; init; }
 
-    /// <summary>The words of a parameter of type select; empty otherwise.</summary>
+    /// <summary>The allowed values of a parameter of type select; empty for other types.</summary>
     public ValueList<string> Words { get; init; }
 }
 
-/// <summary>One action of an agent.</summary>
+/// <summary>An action in an agent's metadata.</summary>
 public sealed record AgentAction
 {
-    /// <summary>Its name.</summary>
+    /// <summary>The action's name.</summary>
     public required string Name { get; init; }
 
-    /// <summary>The timeout that the agent advises; null for none.</summary>
+    /// <summary>The timeout that the agent recommends; null if there is none.</summary>
     public TimeSpan? Timeout { get; init; }
 
-    /// <summary>The interval that the agent advises; null for none.</summary>
+    /// <summary>The interval that the agent recommends; null if there is none.</summary>
     public TimeSpan? Interval { get; init; }
 
-    /// <summary>The role that a monitor is for; null for any.</summary>
+    /// <summary>The role that a monitor applies to; null for any role.</summary>
     public string? Role { get; init; }
 }

@@ -4,14 +4,14 @@ using Ha.InformationBase.ConfigFile;
 
 namespace Ha.InformationBase.Model;
 
-/// <summary>Whether a primitive is configured as its agent asks for. Pure: who calls has read the agent's metadata.
-/// </summary>
+/// <summary>Validates a primitive's parameters and operations against its agent's metadata. It does no I/O; the caller
+/// supplies the metadata.</summary>
 public static class AgentMetadataChecks
 {
-    /// <summary>Diagnostics for one primitive.</summary>
-    /// <param name="primitive">The resource or fencing device.</param>
-    /// <param name="metadata">What its agent says; null when the agent is not on this host.</param>
-    /// <param name="elsewhere">Nodes that are known to have the agent.</param>
+    /// <summary>Returns the errors and warnings for one primitive.</summary>
+    /// <param name="primitive">The resource or fence device.</param>
+    /// <param name="metadata">The agent's metadata; null if the agent is not installed on this host.</param>
+    /// <param name="elsewhere">The nodes that are known to have the agent.</param>
     public static IReadOnlyList<Diagnostic> Check(
         Primitive primitive, AgentMetadata? metadata, ValueList<string> elsewhere = default)
     {
@@ -87,7 +87,7 @@ public static class AgentMetadataChecks
         var text = $"'{primitive.Id}': {pair.Name} is '{(parameter.IsPrivate ? "*****" : pair.Value)}'; {error}";
         if (parameter.Type == "boolean")
         {
-            // Some agents know a third word beside yes and no: force_unmount = safe.
+            // Only a warning, because some agents accept a third value for a boolean, such as force_unmount = safe.
             diagnostics.Warning("HA2124", at, $"{text}, unless its agent knows this word", length: pair.Name.Length);
         }
         else
@@ -103,7 +103,7 @@ public static class AgentMetadataChecks
         var actions = metadata.Actions.Where(action => action.Name == operation.Name).ToList();
         if (actions.Count == 0)
         {
-            // A device is "started" by watching it, which its agent knows nothing of.
+            // Starting a fence device only begins its monitoring, so fence agents have no start or stop action.
             if (!metadata.Actions.IsEmpty && !(primitive.IsFencingDevice && operation.Name is "start" or "stop"))
             {
                 diagnostics.Error(
@@ -129,7 +129,7 @@ public static class AgentMetadataChecks
     private static string ErrorOf(AgentParameter parameter, string value) => parameter.Type switch
     {
         "boolean" when !IsBoolean(value) => "write true or false",
-        // Agents call lengths of time numbers, too: dampen = 5s.
+        // Some agents declare durations as integers, such as dampen = 5s.
         "integer" when !long.TryParse(value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _)
             && HoconUnits.TryDuration(value, "s", out _).Length > 0 =>
             "write a whole number",
@@ -140,7 +140,7 @@ public static class AgentMetadataChecks
         _ => "",
     };
 
-    // Agents take more spellings than HOCON has.
+    // Agents accept more spellings of booleans than HOCON does.
     private static bool IsBoolean(string value) =>
         HoconUnits.Boolean(value.ToLowerInvariant()) is not null || value is "1" or "0" or "y" or "n" or "Y" or "N";
 
@@ -149,7 +149,7 @@ public static class AgentMetadataChecks
         || metadata.Parameters.Any(
             old => old.ReplacedBy == parameter.Name && set.Exists(pair => pair.Name == old.Name));
 
-    // The cluster itself gives these to a fence agent at each call.
+    // The cluster passes these parameters to a fence agent on each call, so they need not be configured.
     private static bool IsGivenToFenceAgents(string name) => name is "action" or "port" or "plug" or "nodename";
 
     private static Position PlaceOf(Origin origin) => new(origin.File ?? "", origin.Line, origin.Column);

@@ -2,62 +2,64 @@ using System.Globalization;
 
 namespace Ha.InformationBase.Model;
 
-/// <summary>A way to tell people of events: a program, or one that is built in.</summary>
+/// <summary>An alert definition: an external program or a built-in method that sends cluster events to
+/// recipients.</summary>
 public sealed record Alert
 {
-    /// <summary>Begins the names of those that are built in.</summary>
+    /// <summary>The prefix of the built-in delivery methods.</summary>
     public const string BuiltInPrefix = "ha:";
 
-    /// <summary>Mail.</summary>
+    /// <summary>The built-in method that sends email.</summary>
     public const string Mail = "ha:mail";
 
-    /// <summary>An HTTP server.</summary>
+    /// <summary>The built-in method that sends an HTTP request.</summary>
     public const string Webhook = "ha:webhook";
 
-    /// <summary>The journal of the host that tells.</summary>
+    /// <summary>The built-in method that writes to the journal of the sending host.</summary>
     public const string Journal = "ha:journal";
 
-    /// <summary>What <see cref="TimestampFormat"/> is where nothing is said. Source: Pacemaker Explained, alerts.
-    /// </summary>
+    /// <summary>The default of <see cref="TimestampFormat"/>. Source: Pacemaker Explained, "Alerts".</summary>
     public const string UsualTimestamp = "%H:%M:%S.%06N";
 
-    /// <summary>Id of the alert.</summary>
+    /// <summary>The alert's ID.</summary>
     public required string Id { get; init; }
 
-    /// <summary>The program, or the name of a built-in way.</summary>
+    /// <summary>The path of the alert program, or the name of a built-in method.</summary>
     public required string Path { get; init; }
 
-    /// <summary>Who is told, one call each.</summary>
+    /// <summary>The recipients. Each gets a separate delivery.</summary>
     public ValueList<string> Recipients { get; init; }
 
-    /// <summary>Kinds: nodes, fencing, resources, attributes. Empty for the first three.</summary>
+    /// <summary>The kinds of events to send: nodes, fencing, resources or attributes. Empty means the first
+    /// three.</summary>
     public ValueList<string> Events { get; init; }
 
-    /// <summary>How long a call may take.</summary>
+    /// <summary>The timeout for one delivery.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Of node attributes only these; empty for all.</summary>
+    /// <summary>The node attributes whose changes are sent; empty for all.</summary>
     public ValueList<string> Attributes { get; init; }
 
-    /// <summary>Settings of a built-in way; what a program finds in its environment.</summary>
+    /// <summary>The settings of a built-in method, or the environment variables for an alert program.</summary>
     public ValueMap<string> Parameters { get; init; }
 
-    /// <summary>How a program is told the time, in the words of date(1).</summary>
+    /// <summary>The format of the timestamp that is passed to an alert program, in the syntax of date(1).</summary>
     public string TimestampFormat { get; init; } = UsualTimestamp;
 
-    /// <summary>How long a receiver that does not answer is tried again.</summary>
+    /// <summary>How long delivery to an unresponsive recipient is retried.</summary>
     public TimeSpan RetryFor { get; init; } = TimeSpan.FromHours(1);
 
-    /// <summary>Where it was written.</summary>
+    /// <summary>The source position of the definition.</summary>
     public Origin Origin { get; init; }
 }
 
-/// <summary>An alert as the log has it. A release that came before some of its fields knows texts in
-/// <see cref="Alert.Events"/> alone, keeps those that it does not understand, and refuses a field that it does not know:
-/// so the new ones stand among the events, as NAME=VALUE.</summary>
+/// <summary>Encodes the newer alert fields as NAME=VALUE strings in <see cref="Alert.Events"/>. Older releases reject
+/// unknown fields in the log but preserve unknown strings in that list, so this keeps rolling upgrades
+/// working.</summary>
 internal static class AlertWords
 {
-    // Such a release takes an empty list for the usual events, and one with words for nothing else.
+    // An older release uses the default events only if the list is empty, so they must be listed explicitly when
+    // encoded fields are added.
     private static readonly string[] s_usual = ["nodes", "fencing", "resources"];
     private const string Usual = "usual=";
     private const string Attribute = "attribute=";
@@ -65,7 +67,7 @@ internal static class AlertWords
     private const string RetryFor = "retry-for=";
     private const string Parameter = "params.";
 
-    /// <summary>The events and the fields, as words.</summary>
+    /// <summary>Returns the alert's events followed by its encoded fields.</summary>
     public static ValueList<string> Join(Alert alert)
     {
         var plain = new Alert { Id = "", Path = "" };
@@ -82,7 +84,7 @@ internal static class AlertWords
             : [.. alert.Events, .. words];
     }
 
-    /// <summary>The alert with what its words say.</summary>
+    /// <summary>Returns an alert with the events and fields decoded from the list.</summary>
     public static Alert Split(ValueList<string> words)
     {
         var alert = new Alert { Id = "", Path = "" };

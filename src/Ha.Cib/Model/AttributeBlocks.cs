@@ -1,10 +1,10 @@
 namespace Ha.InformationBase.Model;
 
-/// <summary>What several blocks of attributes say together, where no rule decides.</summary>
+/// <summary>Looks up values in several attribute sets, without evaluating their rules.</summary>
 public static class AttributeBlocks
 {
-    /// <summary>The value that wins: of the block with the highest score, and among equals the last written. Null where
-    /// no block has the name, or where the winner has no value.</summary>
+    /// <summary>Returns the effective value of an attribute: the one in the set with the highest score, or in the last
+    /// such set on a tie. Returns null if no set has the name or the winning entry has no value.</summary>
     public static string? Winner(this IEnumerable<AttributeSet> sets, string name) => sets
         .Reverse()
         .OrderByDescending(set => set.Score)
@@ -13,7 +13,7 @@ public static class AttributeBlocks
         .Select(pair => pair.Value)
         .FirstOrDefault();
 
-    /// <summary>The first place where a name is written; null where it is in no block.</summary>
+    /// <summary>Returns the first entry with the given name, or null if no set has it.</summary>
     public static NameValue? Written(this IEnumerable<AttributeSet> sets, string name)
     {
         foreach (var pair in sets.SelectMany(set => set.Values))

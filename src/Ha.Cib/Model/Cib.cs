@@ -1,28 +1,33 @@
 namespace Ha.InformationBase.Model;
 
-/// <summary>The cluster information base: all that a decision may rest on. Immutable; compared by content.</summary>
+/// <summary>The cluster information base (CIB): the configuration and status that all decisions are based on. It is
+/// immutable and compared by value.</summary>
 public sealed record Cib
 {
-    /// <summary>Nothing configured, nothing known.</summary>
+    /// <summary>A CIB without configuration or status.</summary>
     public static Cib Empty { get; } = new();
 
-    /// <summary>Counts changes of the configuration alone; what optimistic locking compares.</summary>
+    /// <summary>The revision of the configuration, used for optimistic locking. Status changes do not increase
+    /// it.</summary>
     public long Revision { get; init; }
 
-    /// <summary>What is wanted.</summary>
+    /// <summary>The desired state of the cluster.</summary>
     public Configuration Configuration { get; init; } = Configuration.Empty;
 
-    /// <summary>What is known.</summary>
+    /// <summary>The observed state of the cluster.</summary>
     public Status Status { get; init; } = Status.Empty;
 
-    /// <summary>Text of the cluster file that the configuration was read from; empty for an imported one.</summary>
+    /// <summary>The text of the file that the configuration was read from; empty for an imported
+    /// configuration.</summary>
     public string SourceText { get; init; } = "";
 
-    /// <summary>Attributes of an imported CIB's root (feature set, execution-date, validate-with, ...).</summary>
+    /// <summary>The attributes of an imported CIB's root element, such as the feature set, execution-date and
+    /// validate-with.</summary>
     public ValueMap<string> ImportedAttributes { get; init; }
 
-    /// <summary>The coordinator among the configured nodes; null for none. A first epoch begins before a file gives the
-    /// nodes their ids, and <see cref="Status.CoordinatorId"/> is its name until the next one.</summary>
+    /// <summary>Returns the coordinator's configured node, or null. It matches by ID or by name, because the first
+    /// epoch starts before nodes have configured IDs, and <see cref="Status.CoordinatorId"/> then holds the name until
+    /// the next epoch.</summary>
     public Node? FindCoordinator()
     {
         Node? named = null;

@@ -1,175 +1,171 @@
 namespace Ha.InformationBase.Model;
 
-/// <summary>What can happen to a CIB: the closed family of changes that the cluster's log holds. Applying the same
-/// changes in the same order gives the same CIB everywhere.</summary>
+/// <summary>A change to the CIB, as stored in the replicated log. Applying the same changes in the same order gives the
+/// same CIB on every node. The names of these types and their properties are part of the disk and wire
+/// format.</summary>
 public abstract record CibChange
 {
     private CibChange()
     {
     }
 
-    /// <summary>Begins the ids of attribute sets that commands made (drain, stop, pause): they win over the cluster
-    /// file, and
-    /// a new file leaves them alone.</summary>
+    /// <summary>The ID prefix of attribute sets that hold runtime overrides (drain, stop, pause). They take precedence
+    /// over the configuration file and survive a new one.</summary>
     public const string LivePrefix = "live-";
 
-    /// <summary>The node attribute that says how far alerts were told. No plan depends on it.</summary>
+    /// <summary>The node attribute that records the progress of alert delivery. The scheduler ignores it.</summary>
     public const string AlertsTold = "#alerts-told";
 
-    /// <summary>Begins the names of node attributes that are capacities: what agents measured. They win over those of
-    /// the cluster file.</summary>
+    /// <summary>The name prefix of node attributes that hold utilization capacities measured by agents. They take
+    /// precedence over the configured capacities.</summary>
     public const string CapacityPrefix = "utilization-";
 
-    /// <summary>A new configuration. Refused when <paramref name="ExpectedRevision"/> is not null and not the present
-    /// one.</summary>
+    /// <summary>Replaces the configuration. Rejected if <paramref name="ExpectedRevision"/> is set and is not the
+    /// current revision.</summary>
     public sealed record SetConfiguration(
         Configuration Configuration, string SourceText, long? ExpectedRevision, string Reason) : CibChange;
 
-    /// <summary>First entry of an epoch: who is in it and who coordinates. Nodes that are not in it stop being members.
-    /// </summary>
-    /// <param name="Ring">Nodes that the engine sees; those of them that are not members have no program running, and
-    /// what
-    /// runs there goes on.</param>
-    /// <param name="FenceBasis">Nodes whose votes were missing and that are confirmed harmless (or left cleanly), for
-    /// an
-    /// epoch without a majority of votes.</param>
+    /// <summary>The first entry of an epoch, which names its members and its coordinator. All other nodes are marked as
+    /// not joined.</summary>
+    /// <param name="Ring">The hosts that the engine can reach. On those that are not members, the daemon is down but
+    /// resources keep running.</param>
+    /// <param name="FenceBasis">The absent nodes that were fenced, confirmed off or shut down cleanly. An epoch without
+    /// a majority depends on this list.</param>
     public sealed record StartEpoch(
         long Epoch, ValueList<EpochMember> Members, ValueList<string> Ring, string Coordinator,
         ValueList<string> FenceBasis, long At) : CibChange;
 
-    /// <summary>A node's own account once it is in an epoch: which operations it is running. Pending entries of other
-    /// operations that it knew of are void; where the incarnation is new, its whole history is void and is probed
-    /// again.
-    /// </summary>
-    /// <param name="Known">The <see cref="Status.Sequence"/> up to which the node has obeyed: what was intended later
-    /// is no
-    /// part of this account.</param>
+    /// <summary>A node's report after joining an epoch, which lists the operations that it is running. Its other
+    /// pending entries are dropped. If the incarnation is new, the node's history is discarded and its resources are
+    /// probed again.</summary>
+    /// <param name="Known">The <see cref="Status.Sequence"/> up to which the node has processed intents. The report
+    /// does not affect later intents.</param>
     public sealed record ReportNode(
         string Node, string Incarnation, ValueList<string> RunningOperations, long Known, long At) : CibChange;
 
-    /// <summary>A node says that it stops cleanly: nothing runs on it any more.</summary>
+    /// <summary>Records a node's clean shutdown: it runs no resources any more.</summary>
     public sealed record LeaveNode(string Node, long At) : CibChange;
 
-    /// <summary>The coordinator's intent: these operations shall run. The entry with status pending in the history of
-    /// each
-    /// node is what lets that node begin.</summary>
+    /// <summary>The coordinator's intent to run operations. It adds a pending entry to each target node's history, and
+    /// the node may start the operation once it is committed.</summary>
     public sealed record RecordIntent(
         string TransitionId, ValueList<OperationIntent> Operations, long At) : CibChange;
 
-    /// <summary>How an operation ended.</summary>
+    /// <summary>Records the result of an operation.</summary>
     public sealed record RecordResult(
         string Node, string ResourceId, AgentName Agent, HistoryEntry Entry, OperationFailure? Failure, long At)
             : CibChange
     {
-        /// <summary>A monitor that failed while it was cancelled: its failure counts, and it does not come back into
-        /// the history.</summary>
+        /// <summary>True for a monitor that failed after it was canceled. The failure is counted, but the monitor is
+        /// not added to the history again.</summary>
         public bool IsLate { get; init; }
     }
 
-    /// <summary>An instance of a virtual router became active by itself, as its class allows: it is the promoted one,
-    /// and whichever was promoted before is so no more.</summary>
-    /// <param name="Node">Where.</param>
-    /// <param name="ResourceId">The resource (instance).</param>
-    /// <param name="Id">Unique in the cluster: the same one twice counts once.</param>
-    /// <param name="Reason">Why, in the words of the link layer.</param>
-    /// <param name="At">Seconds since 1970.</param>
+    /// <summary>Records that a virtual router instance became active on its own, as its class allows. That instance is
+    /// marked as promoted, and any other promoted instance as demoted.</summary>
+    /// <param name="Node">The node of the instance.</param>
+    /// <param name="ResourceId">The resource or clone instance.</param>
+    /// <param name="Id">A cluster-wide unique ID, so that a repeated change has no effect.</param>
+    /// <param name="Reason">The reason that the VRRP layer gave.</param>
+    /// <param name="At">The time in Unix seconds.</param>
     public sealed record TakeRole(string Node, string ResourceId, string Id, string Reason, long At) : CibChange;
 
-    /// <summary>Entries of a resource's history are taken out: all where <paramref name="OperationKey"/> is null.
-    /// </summary>
+    /// <summary>Removes one operation from a resource's history on a node, or all operations if
+    /// <paramref name="OperationKey"/> is null.</summary>
     public sealed record ForgetHistory(string Node, string ResourceId, string? OperationKey) : CibChange;
 
-    /// <summary>What went wrong with a resource on a node is over: fail counts with their times go, and monitors that
-    /// failed, which begin anew. All at once: of a part nobody would know later that the rest is to follow.</summary>
+    /// <summary>Clears a resource's fail counts and last-failure times on a node, and removes its failed monitors so
+    /// that they restart. This is one change because, if only part of it were committed, nothing would trigger the
+    /// rest.</summary>
     public sealed record ForgetFailures(string Node, string ResourceId) : CibChange;
 
-    /// <summary>Failures of a resource are forgotten (fail counts and failed entries), on one node or on all (null),
-    /// and it
-    /// is probed again.</summary>
+    /// <summary>Clears the fail counts and history of a resource, so that it is probed again. A null resource means all
+    /// failed resources, and a null node means all nodes.</summary>
     public sealed record Cleanup(string? ResourceId, string? Node, string Reason) : CibChange;
 
-    /// <summary>A node attribute is set, or removed (null). Permanent ones are kept beside the configuration, in sets
-    /// whose
-    /// id begins with <see cref="LivePrefix"/>, and survive a new one; others vanish when the node leaves.</summary>
+    /// <summary>Sets a node attribute, or removes it if the value is null. A permanent attribute is stored in a set
+    /// whose ID starts with <see cref="LivePrefix"/> and survives a new configuration. A transient attribute is cleared
+    /// when the node leaves.</summary>
     public sealed record SetAttribute(
         string Node, string Name, string? Value, bool IsPermanent, string Reason) : CibChange;
 
-    /// <summary>One cluster option is set, or removed (null).</summary>
-    /// <param name="Seen">Refused where the option is not what it is said to be; empty for one that was not there. Null
-    /// does not ask.</param>
+    /// <summary>Sets a cluster option, or removes its override if the value is null.</summary>
+    /// <param name="Seen">The expected current value, empty if the option is expected to be unset. The change is
+    /// rejected on a mismatch. Null skips the check.</param>
     public sealed record SetProperty(string Name, string? Value, string Reason, string? Seen = null) : CibChange;
 
-    /// <summary>One meta attribute of a resource is set, or removed (null).</summary>
+    /// <summary>Sets a meta attribute of a resource, or removes its override if the value is null.</summary>
     public sealed record SetMeta(string ResourceId, string Name, string? Value, string Reason) : CibChange;
 
-    /// <summary>What is known of a ticket changes: each named attribute gets its value, or goes (null). Granted and
-    /// standby are attributes of it. A ticket without any is forgotten.</summary>
+    /// <summary>Sets attributes of a ticket, such as granted and standby. A null value removes the attribute, and a
+    /// ticket without attributes is removed.</summary>
     public sealed record SetTicket(string Id, ValueList<NameValue> Attributes, string Reason) : CibChange;
 
-    /// <summary>A person asks for a one-time move of a resource: it ends by itself when the resource has
+    /// <summary>Requests a one-time move of a resource. The move ends automatically when the resource has
     /// moved.</summary>
     public sealed record RequestMove(string ResourceId, string? ToNode, string Reason, long At) : CibChange;
 
-    /// <summary>A one-time move is over: the resource moved, or cannot.</summary>
+    /// <summary>Ends a one-time move, because the resource has moved or cannot move.</summary>
     public sealed record EndMove(string ResourceId, string Reason) : CibChange;
 
-    /// <summary>Another node shall carry out a fencing request, since the one chosen before cannot (or none was).
-    /// </summary>
+    /// <summary>Assigns a fencing request to another executor, because it had none or the previous one cannot execute
+    /// it.</summary>
     public sealed record AssignFencing(string RequestId, string Executor) : CibChange;
 
-    /// <summary>A fencing request, before anything is done to the target.</summary>
+    /// <summary>Requests fencing. It is committed before any device acts on the target.</summary>
     /// <param name="Record">The request.</param>
-    /// <param name="Seen"><see cref="NodeState.Standing"/> of the target as the planner saw it: where it has changed
-    /// meanwhile, the request is refused. Empty for a person's request.</param>
+    /// <param name="Seen">The target's <see cref="NodeState.Standing"/> when the request was planned. The request is
+    /// rejected if it has changed since. Empty for a manual request.</param>
     public sealed record RequestFencing(FencingRecord Record, string Seen = "") : CibChange;
 
-    /// <summary>How a fencing request ended. Success makes the target's resources free to start elsewhere.</summary>
+    /// <summary>Records the result of a fencing request. After a success, the target's resources may start on other
+    /// nodes.</summary>
     public sealed record RecordFencing(
         string RequestId, FencingState State, string Device, string Error, long At) : CibChange;
 
-    /// <summary>A person vouches that a node is off.</summary>
+    /// <summary>Records an administrator's manual confirmation that a node is powered off.</summary>
     public sealed record ConfirmOff(string Node, string Person, string Reason, long At) : CibChange;
 
-    /// <summary>All replicas compute their digest here and compare.</summary>
+    /// <summary>Makes all replicas compute their CIB digest at this index and compare it.</summary>
     public sealed record CheckDigest : CibChange;
 }
 
-/// <summary>A node in an epoch.</summary>
+/// <summary>A member of an epoch, with the incarnation of its daemon.</summary>
 public sealed record EpochMember(string Node, string Incarnation);
 
-/// <summary>One operation that a node shall run.</summary>
+/// <summary>An operation that a node is instructed to run.</summary>
 public sealed record OperationIntent
 {
-    /// <summary>Unique in the cluster: the transition key of <see cref="Entry"/>.</summary>
+    /// <summary>The cluster-wide unique ID, which is the transition key of <see cref="Entry"/>.</summary>
     public string Id => Entry.TransitionKey;
 
-    /// <summary>The node that runs it.</summary>
+    /// <summary>The node that runs the operation.</summary>
     public required string Node { get; init; }
 
-    /// <summary>The resource (instance).</summary>
+    /// <summary>The resource or clone instance.</summary>
     public required string ResourceId { get; init; }
 
-    /// <summary>Its agent.</summary>
+    /// <summary>The resource's agent.</summary>
     public required AgentName Agent { get; init; }
 
-    /// <summary>The entry as it stands while pending: operation, interval, transition key with the expected exit code,
-    /// digests.</summary>
+    /// <summary>The pending history entry: operation, interval, digests, and the transition key with the expected exit
+    /// code.</summary>
     public required HistoryEntry Entry { get; init; }
 
-    /// <summary>How long the agent may take.</summary>
+    /// <summary>The agent's timeout.</summary>
     public TimeSpan Timeout { get; init; }
 
-    /// <summary>Waiting time before a recurring operation runs first.</summary>
+    /// <summary>The delay before the first run of a recurring operation.</summary>
     public TimeSpan StartDelay { get; init; }
 
-    /// <summary>The agent's parameters.</summary>
+    /// <summary>The resource parameters that are passed to the agent.</summary>
     public ValueMap<string> Parameters { get; init; }
 
-    /// <summary>What the agent is told beside them (CRM_meta_* without the prefix).</summary>
+    /// <summary>The CRM_meta_* variables that are passed to the agent, without that prefix.</summary>
     public ValueMap<string> Meta { get; init; }
 }
 
-/// <summary>That a result counts as a failure, and what follows for the fail count.</summary>
-/// <param name="IsFatal">True where one failure already reaches the limit (a failed start by default, a failed
-/// stop).</param>
+/// <summary>Marks a result as a failure that raises the fail count.</summary>
+/// <param name="IsFatal">True to set the fail count to infinity, as for a failed stop and, by default, a failed
+/// start.</param>
 public sealed record OperationFailure(bool IsFatal);

@@ -5,37 +5,35 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Ha.InformationBase.Model;
 
-/// <summary>The information base and its changes as bytes, for disk, wire and digest. Canonical: one value has one
-/// form.
-/// JSON, so that a person can read a log entry.</summary>
+/// <summary>Encodes the CIB and its changes for disk, network and digests. The encoding is canonical, so each value has
+/// one form. It is JSON, so that log entries are human-readable.</summary>
 public static class CibCodec
 {
-    /// <summary>Longest encoded change that is taken, in bytes.</summary>
+    /// <summary>The maximum size of an encoded change in bytes.</summary>
     public const int MaxChangeBytes = 8 * 1024 * 1024;
 
     private const int MaxDepth = 64;
 
     private static readonly JsonSerializerOptions s_options = MakeOptions();
 
-    /// <summary>Bytes of a CIB.</summary>
+    /// <summary>Encodes a CIB as JSON.</summary>
     public static byte[] Encode(Cib cib) => JsonSerializer.SerializeToUtf8Bytes(cib, s_options);
 
-    /// <summary>Bytes of a change.</summary>
+    /// <summary>Encodes a change as JSON.</summary>
     public static byte[] Encode(CibChange change) => JsonSerializer.SerializeToUtf8Bytes(change, s_options);
 
-    /// <summary>SHA-256 of a CIB's bytes, as 64 hex digits.</summary>
+    /// <summary>Returns the SHA-256 of the encoded CIB as 64 hex digits.</summary>
     public static string Digest(Cib cib) => SharedWork.Of(
         cib, (object?)null, static (whole, _) => Convert.ToHexStringLower(SHA256.HashData(Encode(whole))));
 
-    /// <summary>Reads a CIB.</summary>
-    /// <returns>False, with the reason in <paramref name="error"/>, for bytes that are none. Throws nothing.</returns>
+    /// <summary>Decodes a CIB. Never throws.</summary>
+    /// <returns>False, with the reason in <paramref name="error"/>, if the bytes are not a valid CIB.</returns>
     public static bool TryDecode(ReadOnlySpan<byte> bytes, out Cib? cib, out string error) =>
         TryDecodeAny(bytes, out cib, out error);
 
-    /// <summary>Reads a change.</summary>
-    /// <returns>False, with the reason in <paramref name="error"/>, for anything else; an unknown kind of change is
-    /// such a
-    /// case, and the caller must stop, never skip it. Throws nothing.</returns>
+    /// <summary>Decodes a change. Never throws.</summary>
+    /// <returns>False, with the reason in <paramref name="error"/>, if the bytes are invalid or the kind of change is
+    /// unknown. The caller must then stop applying the log and must not skip the entry.</returns>
     public static bool TryDecode(ReadOnlySpan<byte> bytes, out CibChange? change, out string error)
     {
         if (bytes.Length > MaxChangeBytes)
@@ -91,7 +89,8 @@ public static class CibCodec
         return options;
     }
 
-    // The closed families, each member under a short name that never changes.
+    // Registers the subtypes of each polymorphic base type. The C# type name is the discriminator on disk, so these
+    // types must never be renamed.
     private static void AddFamilies(JsonTypeInfo type)
     {
         var family = type.Type;
@@ -114,7 +113,8 @@ public static class CibCodec
         }
     }
 
-    // Properties whose value without text is not their type's default must always be written.
+    // Forces properties to be written if their initializer differs from their type's default. Otherwise an omitted zero
+    // would be read back as the initializer's value.
     private static void KeepWhatIsNotDefault(JsonTypeInfo type)
     {
         foreach (var property in type.Properties)
@@ -126,12 +126,13 @@ public static class CibCodec
             }
             else if (property.PropertyType == typeof(Origin))
             {
-                // All origins are equal, so to the serializer each is the default one.
+                // All origins compare equal, so the serializer would omit each of them as a default value.
                 property.ShouldSerialize = static (_, value) => value is Origin { File.Length: > 0 };
             }
         }
     }
 
+    /// <summary>Stores the newer alert fields inside the event list, so that older releases can read the log.</summary>
     private static void WriteAlertsAsBefore(JsonTypeInfo type)
     {
         if (type.Type != typeof(Alert))
@@ -163,7 +164,8 @@ public static class CibCodec
         }
     }
 
-    // A name that is null or missing would fail later, on every node at once.
+    // Rejects changes that lack a required reference value. A null name would otherwise throw when the change is
+    // applied, on all nodes at once.
     private static void RefuseMissingTexts(JsonTypeInfo type)
     {
         foreach (var property in type.Properties)

@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace Ha.InformationBase.Model;
 
+/// <summary>Encodes a score as a JSON number.</summary>
 internal sealed class ScoreConverter : JsonConverter<Score>
 {
     public override Score Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
@@ -12,6 +13,7 @@ internal sealed class ScoreConverter : JsonConverter<Score>
         writer.WriteNumberValue(value.Value);
 }
 
+/// <summary>Encodes a duration as a number of ticks.</summary>
 internal sealed class TimeSpanConverter : JsonConverter<TimeSpan>
 {
     public override TimeSpan Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
@@ -21,6 +23,7 @@ internal sealed class TimeSpanConverter : JsonConverter<TimeSpan>
         writer.WriteNumberValue(value.Ticks);
 }
 
+/// <summary>Encodes a source position as "file:line:column".</summary>
 internal sealed class OriginConverter : JsonConverter<Origin>
 {
     public override Origin Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
@@ -39,7 +42,7 @@ internal sealed class OriginConverter : JsonConverter<Origin>
         writer.WriteStringValue($"{value.File}:{value.Line}:{value.Column}");
 }
 
-/// <summary>JSON of the two collections: a list as an array, a map as an object.</summary>
+/// <summary>Encodes a <c>ValueList</c> as a JSON array and a <c>ValueMap</c> as a JSON object.</summary>
 public sealed class ValueCollectionConverters : JsonConverterFactory
 {
     /// <inheritdoc/>

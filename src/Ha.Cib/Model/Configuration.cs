@@ -1,164 +1,167 @@
 namespace Ha.InformationBase.Model;
 
-/// <summary>What the administrators want: the whole of a cluster file. The order of resources matters (it breaks ties).
-/// </summary>
+/// <summary>The desired state of the cluster, as written in the configuration file. The order of resources matters,
+/// because it breaks ties in the scheduler.</summary>
 public sealed record Configuration
 {
-    /// <summary>A cluster without nodes and resources.</summary>
+    /// <summary>A configuration without nodes or resources.</summary>
     public static Configuration Empty { get; } = new();
 
-    /// <summary>The cluster's name; empty when nobody named it.</summary>
+    /// <summary>The cluster's name; empty if it is not set.</summary>
     public string ClusterName { get; init; } = "";
 
-    /// <summary>Cluster options (Pacemaker's crm_config): sets, of which the one with the higher score wins.</summary>
+    /// <summary>The sets of cluster options (Pacemaker's crm_config). The set with the highest score takes
+    /// precedence.</summary>
     public ValueList<AttributeSet> Properties { get; init; }
 
-    /// <summary>The nodes, in the order written.</summary>
+    /// <summary>The nodes, in file order.</summary>
     public ValueList<Node> Nodes { get; init; }
 
-    /// <summary>Quorum settings: two-node, wait-for-all and so on, as corosync names them without the "quorum." prefix.
-    /// </summary>
+    /// <summary>The quorum settings, such as two-node and wait-for-all, named as in corosync without the "quorum."
+    /// prefix.</summary>
     public ValueMap<string> Quorum { get; init; }
 
-    /// <summary>Membership settings (token, consensus, ...), as corosync names them without the "totem." prefix.
-    /// </summary>
+    /// <summary>The membership settings, such as token and consensus, named as in corosync without the "totem."
+    /// prefix.</summary>
     public ValueMap<string> Totem { get; init; }
 
-    /// <summary>Resources of the top level, fencing devices among them; members of groups and clones are inside of
-    /// these.</summary>
+    /// <summary>The top-level resources, including fence devices. Members of groups and clones are nested inside
+    /// them.</summary>
     public ValueList<Resource> Resources { get; init; }
 
-    /// <summary>Templates that primitives name.</summary>
+    /// <summary>The resource templates that primitives can reference.</summary>
     public ValueList<Template> Templates { get; init; }
 
-    /// <summary>All constraints, in the order written.</summary>
+    /// <summary>All constraints, in file order.</summary>
     public ValueList<Constraint> Constraints { get; init; }
 
-    /// <summary>Defaults of meta attributes.</summary>
+    /// <summary>The default meta attributes of resources (Pacemaker's rsc_defaults).</summary>
     public ValueList<AttributeSet> ResourceDefaults { get; init; }
 
-    /// <summary>Defaults of operations.</summary>
+    /// <summary>The default settings of operations (Pacemaker's op_defaults).</summary>
     public ValueList<AttributeSet> OperationDefaults { get; init; }
 
-    /// <summary>Fencing topology.</summary>
+    /// <summary>The fencing topology.</summary>
     public ValueList<FencingLevel> FencingLevels { get; init; }
 
-    /// <summary>Named sets of ids.</summary>
+    /// <summary>The tags, which are named sets of IDs.</summary>
     public ValueList<Tag> Tags { get; init; }
 
-    /// <summary>Programs to call at events.</summary>
+    /// <summary>The alert definitions.</summary>
     public ValueList<Alert> Alerts { get; init; }
 
-    /// <summary>May nodes be fenced, under the option's new name or its old one.</summary>
+    /// <summary>True unless fencing-enabled, or its old name stonith-enabled, is turned off.</summary>
     public bool IsFencingEnabled =>
         (Property("fencing-enabled") ?? Property("stonith-enabled")) is not ("false" or "no" or "off");
 
-    /// <summary>A cluster option that holds always; null where it is not set.</summary>
+    /// <summary>Returns the value of a cluster option without evaluating rules, or null if it is not set.</summary>
     public string? Property(string name) => Properties.Winner(name);
 }
 
-/// <summary>One name and its value, as written. The value is null where the text names none.</summary>
+/// <summary>A name and its value, as written. The value is null if the source gives none.</summary>
 public readonly record struct NameValue(string Name, string? Value, Origin Origin = default);
 
-/// <summary>A block of names and values with the rule that says when it holds. Of several blocks the one with the
-/// higher score wins, name by name; among equals the last written, as in Pacemaker.</summary>
+/// <summary>A set of name-value pairs with an optional rule. If several sets define a name, the one with the highest
+/// score wins, and on a tie the last one, as in Pacemaker.</summary>
 public sealed record AttributeSet
 {
-    /// <summary>Id of the block; empty for a derived one.</summary>
+    /// <summary>The set's ID; empty for a derived set.</summary>
     public string Id { get; init; } = "";
 
-    /// <summary>Precedence among the blocks of one owner.</summary>
+    /// <summary>The precedence among the sets of the same owner.</summary>
     public Score Score { get; init; }
 
-    /// <summary>When the block holds; null for always.</summary>
+    /// <summary>The rule that decides when the set applies; null if it always applies.</summary>
     public Rule? Rule { get; init; }
 
-    /// <summary>The names and values, in the order written.</summary>
+    /// <summary>The name-value pairs, in file order.</summary>
     public ValueList<NameValue> Values { get; init; }
 
-    /// <summary>Where it was written.</summary>
+    /// <summary>The source position of the set.</summary>
     public Origin Origin { get; init; }
 
-    /// <summary>The names and values as a map; those without a value are left out.</summary>
+    /// <summary>Returns the pairs as a map, omitting names without a value.</summary>
     public ValueMap<string> ToMap() =>
         Values.Where(pair => pair.Value is not null).ToValueMap(pair => pair.Name, pair => pair.Value!);
 
-    /// <summary>A block that always holds.</summary>
+    /// <summary>Creates a set without a rule.</summary>
     public static AttributeSet Of(string id, IEnumerable<NameValue> values) =>
         new() { Id = id, Values = values.ToValueList() };
 }
 
-/// <summary>What kind of node it is.</summary>
+/// <summary>The type of a node.</summary>
 public enum NodeKind
 {
-    /// <summary>A full member.</summary>
+    /// <summary>A full cluster member.</summary>
     Member,
 
-    /// <summary>Managed through a remote connection.</summary>
+    /// <summary>A node that is managed through a remote connection (Pacemaker Remote).</summary>
     Remote,
 
-    /// <summary>A member for "ping" only, in very old configurations.</summary>
+    /// <summary>A ping node, which occurs only in very old Pacemaker configurations.</summary>
     Ping,
 }
 
-/// <summary>A configured node.</summary>
+/// <summary>A node in the configuration.</summary>
 public sealed record Node
 {
-    /// <summary>The node's name (uname).</summary>
+    /// <summary>The node's name (Pacemaker's uname).</summary>
     public required string Name { get; init; }
 
-    /// <summary>Its id: corosync's number in our own files, any text in an imported CIB.</summary>
+    /// <summary>The node's ID: the engine's node number in native configurations, or any text in an imported
+    /// CIB.</summary>
     public required string Id { get; init; }
 
-    /// <summary>Member or remote.</summary>
+    /// <summary>The type of the node.</summary>
     public NodeKind Kind { get; init; }
 
-    /// <summary>Pacemaker's node score, for a "score" attribute in old configurations.</summary>
+    /// <summary>The node's <c>score</c> attribute from old Pacemaker configurations.</summary>
     public Score Score { get; init; }
 
-    /// <summary>One address for each corosync link.</summary>
+    /// <summary>The node's addresses, one for each corosync link.</summary>
     public ValueList<string> Addresses { get; init; }
 
-    /// <summary>Votes in the quorum, 0 to 255.</summary>
+    /// <summary>The node's quorum votes, from 0 to 255.</summary>
     public int Votes { get; init; } = 1;
 
-    /// <summary>Permanent node attributes.</summary>
+    /// <summary>The permanent node attributes.</summary>
     public ValueList<AttributeSet> Attributes { get; init; }
 
-    /// <summary>Capacities.</summary>
+    /// <summary>The node's utilization capacities.</summary>
     public ValueList<AttributeSet> Utilization { get; init; }
 
-    /// <summary>Where it was written.</summary>
+    /// <summary>The source position of the definition.</summary>
     public Origin Origin { get; init; }
 }
 
-/// <summary>Devices that together fence a target, tried in the order of the index.</summary>
+/// <summary>One level of the fencing topology: devices that together fence a target. Levels are tried in the order of
+/// their index.</summary>
 public sealed record FencingLevel
 {
-    /// <summary>Id of the level.</summary>
+    /// <summary>The level's ID.</summary>
     public string Id { get; init; } = "";
 
-    /// <summary>Name of the target node; null where a pattern or an attribute names it.</summary>
+    /// <summary>The name of the target node; null if a pattern or an attribute selects the targets.</summary>
     public string? Target { get; init; }
 
-    /// <summary>Regular expression on node names; null where not used.</summary>
+    /// <summary>A regular expression that selects targets by name; null if unused.</summary>
     public string? TargetPattern { get; init; }
 
-    /// <summary>Name of a node attribute; null where not used.</summary>
+    /// <summary>The node attribute that selects the targets; null if unused.</summary>
     public string? TargetAttribute { get; init; }
 
-    /// <summary>Value that the attribute must have.</summary>
+    /// <summary>The value that <see cref="TargetAttribute"/> must have.</summary>
     public string? TargetValue { get; init; }
 
-    /// <summary>1 to 9; lower is tried first.</summary>
+    /// <summary>The level's index, from 1 to 9. Lower indexes are tried first.</summary>
     public int Index { get; init; }
 
-    /// <summary>Ids of the devices; all must succeed.</summary>
+    /// <summary>The IDs of the devices, all of which must succeed.</summary>
     public ValueList<string> Devices { get; init; }
 
-    /// <summary>Where it was written.</summary>
+    /// <summary>The source position of the definition.</summary>
     public Origin Origin { get; init; }
 }
 
-/// <summary>A named set of ids.</summary>
+/// <summary>A named set of configuration IDs, which constraints can reference as a whole.</summary>
 public sealed record Tag(string Id, ValueList<string> References, Origin Origin = default);

@@ -3,13 +3,15 @@ using Ha.InformationBase.ConfigFile;
 
 namespace Ha.InformationBase.Model;
 
-/// <summary>What differs between two configurations, as stable lines: + added, - removed, ~ changed.</summary>
+/// <summary>Formats the differences between two configurations as lines in a stable order: + for added, - for removed
+/// and ~ for changed.</summary>
 public static class ConfigurationDiff
 {
-    // Longer paths push their own value further right.
+    // The width of the path column. A longer path shifts only its own value to the right.
     private const int PathColumns = 42;
 
-    /// <summary>The lines, sorted by path. An object that is new or gone is one line. Secrets are masked.</summary>
+    /// <summary>Returns the differences, sorted by path. An added or removed object takes one line, and secrets are
+    /// masked.</summary>
     public static ValueList<string> Of(Configuration before, Configuration after)
     {
         var lines = new List<(string Path, string Line)>();

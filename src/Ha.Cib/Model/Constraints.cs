@@ -1,180 +1,182 @@
 namespace Ha.InformationBase.Model;
 
-/// <summary>A rule about where, when or with what resources run. Roles and actions are kept as written (null: not
-/// said),
-/// since defaults depend on the kind of resource.</summary>
+/// <summary>A constraint on where, in which order or with what resources run. Roles and actions are stored as written,
+/// or null if omitted, because their defaults depend on the kind of resource.</summary>
 public abstract record Constraint
 {
     private protected Constraint()
     {
     }
 
-    /// <summary>Its id, unique in the configuration.</summary>
+    /// <summary>The constraint's ID, unique in the configuration.</summary>
     public required string Id { get; init; }
 
-    /// <summary>Where it was written.</summary>
+    /// <summary>The source position of the definition.</summary>
     public Origin Origin { get; init; }
 }
 
-/// <summary>Members of a set inside of a constraint.</summary>
+/// <summary>A resource set within a constraint.</summary>
 public sealed record ResourceSet
 {
-    /// <summary>Id of the set.</summary>
+    /// <summary>The set's ID.</summary>
     public string Id { get; init; } = "";
 
-    /// <summary>Ids of resources or tags, in order.</summary>
+    /// <summary>The IDs of the resources or tags, in order.</summary>
     public ValueList<string> Members { get; init; }
 
-    /// <summary>One after the other; null for the default, true.</summary>
+    /// <summary>True if the constraint also applies between consecutive members; null for the default, true.</summary>
     public bool? Sequential { get; init; }
 
-    /// <summary>All of them needed; null for the default, true.</summary>
+    /// <summary>True if all members must be active, false if one suffices; null for the default, true.</summary>
     public bool? RequireAll { get; init; }
 
-    /// <summary>Role, for colocation, location and ticket.</summary>
+    /// <summary>The role, for colocation, location and ticket constraints.</summary>
     public string? Role { get; init; }
 
-    /// <summary>Action, for ordering.</summary>
+    /// <summary>The action, for ordering constraints.</summary>
     public string? Action { get; init; }
 
-    /// <summary>Score of the set, as written.</summary>
+    /// <summary>The set's score, as written.</summary>
     public string? Score { get; init; }
 
-    /// <summary>Kind of an ordering set, as written.</summary>
+    /// <summary>The kind of an ordering set, as written.</summary>
     public string? Kind { get; init; }
 
-    /// <summary>Order of colocated members, as written.</summary>
+    /// <summary>The <c>ordering</c> attribute of a colocation set, as written.</summary>
     public string? Ordering { get; init; }
 
-    /// <summary>Where it was written.</summary>
+    /// <summary>The source position of the definition.</summary>
     public Origin Origin { get; init; }
 }
 
-/// <summary>Where a resource may run.</summary>
+/// <summary>A constraint that gives a resource a score on certain nodes.</summary>
 public sealed record LocationConstraint : Constraint
 {
-    /// <summary>Id of a resource or tag; null where a pattern or sets name it.</summary>
+    /// <summary>The ID of a resource or tag; null if a pattern or sets are used.</summary>
     public string? Resource { get; init; }
 
-    /// <summary>Regular expression on resource ids (a leading ! negates); null where not used.</summary>
+    /// <summary>A regular expression on resource IDs, negated by a leading "!"; null if unused.</summary>
     public string? ResourcePattern { get; init; }
 
-    /// <summary>Sets of resources.</summary>
+    /// <summary>The resource sets that the constraint applies to.</summary>
     public ValueList<ResourceSet> Sets { get; init; }
 
-    /// <summary>The node; null where rules choose.</summary>
+    /// <summary>The node's name; null if rules select the nodes.</summary>
     public string? Node { get; init; }
 
-    /// <summary>Score, as written; null where rules carry it.</summary>
+    /// <summary>The score, as written; null if the rules have the scores.</summary>
     public string? Score { get; init; }
 
-    /// <summary>Role, as written.</summary>
+    /// <summary>The role that the constraint is limited to, as written.</summary>
     public string? Role { get; init; }
 
-    /// <summary>always, never, exclusive; null for always.</summary>
+    /// <summary>The resource-discovery mode, which controls probes: always, never or exclusive. Null means
+    /// always.</summary>
     public string? ResourceDiscovery { get; init; }
 
-    /// <summary>Rules that give scores to nodes.</summary>
+    /// <summary>The rules that assign scores to nodes.</summary>
     public ValueList<Rule> Rules { get; init; }
 
-    /// <summary>When the whole constraint holds; null for always.</summary>
+    /// <summary>The rules that decide when the whole constraint applies; empty if it always applies.</summary>
     public ValueList<Rule> Lifetime { get; init; }
 }
 
-/// <summary>A resource (dependent) that goes where another (primary) is, or where it is not.</summary>
+/// <summary>A constraint that places a dependent resource on the same node as a primary resource or, with a negative
+/// score, away from it.</summary>
 public sealed record ColocationConstraint : Constraint
 {
-    /// <summary>The dependent; null where sets are used.</summary>
+    /// <summary>The dependent resource; null if sets are used.</summary>
     public string? Resource { get; init; }
 
-    /// <summary>The primary; null where sets are used.</summary>
+    /// <summary>The primary resource; null if sets are used.</summary>
     public string? WithResource { get; init; }
 
-    /// <summary>Role of the dependent, as written.</summary>
+    /// <summary>The role of the dependent resource, as written.</summary>
     public string? ResourceRole { get; init; }
 
-    /// <summary>Role of the primary, as written.</summary>
+    /// <summary>The role of the primary resource, as written.</summary>
     public string? WithResourceRole { get; init; }
 
-    /// <summary>Instance number of the dependent, in old configurations.</summary>
+    /// <summary>The clone instance number of the dependent resource, in old Pacemaker configurations.</summary>
     public string? ResourceInstance { get; init; }
 
-    /// <summary>Instance number of the primary, in old configurations.</summary>
+    /// <summary>The clone instance number of the primary resource, in old Pacemaker configurations.</summary>
     public string? WithResourceInstance { get; init; }
 
-    /// <summary>Score, as written.</summary>
+    /// <summary>The score, as written.</summary>
     public string? Score { get; init; }
 
-    /// <summary>Node attribute whose value must be the same; null for the node itself.</summary>
+    /// <summary>The node attribute whose value must match for both resources; null to require the same node.</summary>
     public string? NodeAttribute { get; init; }
 
-    /// <summary>Whether the dependent influences the primary's place; null for the dependent's meta attribute critical.
-    /// </summary>
+    /// <summary>True if the dependent resource influences the primary's placement; null to use the dependent's
+    /// <c>critical</c> meta attribute.</summary>
     public bool? Influence { get; init; }
 
-    /// <summary>Sets of resources.</summary>
+    /// <summary>The resource sets that the constraint applies to.</summary>
     public ValueList<ResourceSet> Sets { get; init; }
 
-    /// <summary>When the constraint holds; null for always.</summary>
+    /// <summary>The rules that decide when the constraint applies; empty if it always applies.</summary>
     public ValueList<Rule> Lifetime { get; init; }
 }
 
-/// <summary>An action (first) that comes before another (then).</summary>
+/// <summary>A constraint that orders one action ("first") before another ("then").</summary>
 public sealed record OrderConstraint : Constraint
 {
-    /// <summary>Resource of the first action; null where sets are used.</summary>
+    /// <summary>The resource of the first action; null if sets are used.</summary>
     public string? First { get; init; }
 
-    /// <summary>Resource of the later action; null where sets are used.</summary>
+    /// <summary>The resource of the second action; null if sets are used.</summary>
     public string? Then { get; init; }
 
     /// <summary>The first action; null for start.</summary>
     public string? FirstAction { get; init; }
 
-    /// <summary>The later action; null for the same as the first.</summary>
+    /// <summary>The second action; null for the same action as the first.</summary>
     public string? ThenAction { get; init; }
 
-    /// <summary>Instance number of the first, in old configurations.</summary>
+    /// <summary>The clone instance number of the first resource, in old Pacemaker configurations.</summary>
     public string? FirstInstance { get; init; }
 
-    /// <summary>Instance number of the later, in old configurations.</summary>
+    /// <summary>The clone instance number of the second resource, in old Pacemaker configurations.</summary>
     public string? ThenInstance { get; init; }
 
-    /// <summary>Mandatory, Optional or Serialize, as written; null for what <see cref="Score"/> says, else Mandatory.
-    /// </summary>
+    /// <summary>The kind, as written: Mandatory, Optional or Serialize. If null, it is derived from <see cref="Score"/>
+    /// and defaults to Mandatory.</summary>
     public string? Kind { get; init; }
 
-    /// <summary>Score, in old configurations.</summary>
+    /// <summary>The score, which old Pacemaker configurations use instead of a kind.</summary>
     public string? Score { get; init; }
 
-    /// <summary>Whether the reverse holds for the opposite actions; null for the default of the kind.</summary>
+    /// <summary>True if the opposite actions are ordered in reverse, such as stops after starts; null for the default
+    /// of the kind.</summary>
     public bool? Symmetrical { get; init; }
 
-    /// <summary>Whether all instances of a clone must be active first; null for true.</summary>
+    /// <summary>True if all instances of the first clone must be active; null for true.</summary>
     public bool? RequireAll { get; init; }
 
-    /// <summary>Sets of resources.</summary>
+    /// <summary>The resource sets that the constraint applies to.</summary>
     public ValueList<ResourceSet> Sets { get; init; }
 
-    /// <summary>When the constraint holds; null for always.</summary>
+    /// <summary>The rules that decide when the constraint applies; empty if it always applies.</summary>
     public ValueList<Rule> Lifetime { get; init; }
 }
 
-/// <summary>A resource that needs a ticket.</summary>
+/// <summary>A constraint that lets a resource run only while a ticket is granted to the cluster.</summary>
 public sealed record TicketConstraint : Constraint
 {
-    /// <summary>The ticket.</summary>
+    /// <summary>The ticket's ID.</summary>
     public required string Ticket { get; init; }
 
-    /// <summary>The resource; null where sets are used.</summary>
+    /// <summary>The resource; null if sets are used.</summary>
     public string? Resource { get; init; }
 
-    /// <summary>Role, as written.</summary>
+    /// <summary>The role that needs the ticket, as written.</summary>
     public string? ResourceRole { get; init; }
 
-    /// <summary>stop, demote, fence, freeze, as written.</summary>
+    /// <summary>The action when the ticket is revoked, as written: stop, demote, fence or freeze.</summary>
     public string? LossPolicy { get; init; }
 
-    /// <summary>Sets of resources.</summary>
+    /// <summary>The resource sets that the constraint applies to.</summary>
     public ValueList<ResourceSet> Sets { get; init; }
 }

@@ -2,34 +2,36 @@ using System.Globalization;
 
 namespace Ha.InformationBase.Model;
 
-/// <summary>Values of node attributes that come into effect together, a moment after the first of them changed. When a
-/// gateway dies each node notices it in its own second; without this a service would flee from one to the next. Until
-/// then a value is kept as the attribute later#NAME: the second since 1970 at which it counts, and the value. Source:
-/// "dampening" in Pacemaker Administration.</summary>
+/// <summary>Delays changes of a node attribute, so that the values of all nodes take effect together. When a gateway
+/// fails, each node notices at a different time, and a resource would otherwise move from node to node. A delayed value
+/// is stored in the attribute later#NAME with its due time in Unix seconds. Source: Pacemaker Administration,
+/// "dampening".</summary>
 public static class DampenedValues
 {
-    /// <summary>Begins the names of attributes that are such values.</summary>
+    /// <summary>The name prefix of attributes that hold delayed values.</summary>
     public const string Prefix = "later#";
 
-    /// <summary>What is kept for a value.</summary>
+    /// <summary>Formats a delayed value and its due time for storage.</summary>
     public static string Entry(string value, long due) => string.Create(CultureInfo.InvariantCulture, $"{due} {value}");
 
-    /// <summary>The value that a node said last, which may not count yet; null where none waits.</summary>
+    /// <summary>Returns the node's latest delayed value of an attribute, which may not be in effect yet, or null if
+    /// there is none.</summary>
     public static string? Waiting(NodeState state, string name) =>
         Read(state.Attributes.Winner(Prefix + name))?.Value;
 
-    /// <summary>When a value that is said now comes into effect: with those of other nodes that wait already.</summary>
+    /// <summary>Returns the due time for a new value: after the delay, or earlier together with a value that is already
+    /// waiting on any node.</summary>
     public static long DueOf(Status status, string name, long delay, long now) =>
         status.Nodes.Select(state => Read(state.Attributes.Winner(Prefix + name))?.Due).Where(due => due > now).Min()
             is { } shared && shared < now + delay ? shared : now + delay;
 
-    /// <summary>The next second at which values come into effect; null for none.</summary>
+    /// <summary>Returns the next time at which a delayed value takes effect, or null if none is waiting.</summary>
     public static long? NextDue(Status status, long now) => status.Nodes.SelectMany(state => state.Attributes)
         .SelectMany(set => set.Values)
         .Where(pair => pair.Name.StartsWith(Prefix, StringComparison.Ordinal))
         .Select(pair => Read(pair.Value)?.Due).Where(due => due > now).Min();
 
-    /// <summary>A node with the values that count now, and without those that wait.</summary>
+    /// <summary>Returns the node's state with the due values applied and the waiting values removed.</summary>
     public static NodeState At(NodeState state, long now)
     {
         if (!state.Attributes.Any(set => set.Values.Any(IsOne)))

@@ -2,15 +2,15 @@ using System.Globalization;
 
 namespace Ha.InformationBase.Model;
 
-/// <summary>Whom a fencing level is for, as a cluster file has it: the name of a node, a pattern between two slashes
-/// that its name fits, or an attribute and the value that the node has.</summary>
+/// <summary>Converts the target of a fencing level to and from its syntax in the configuration file: a node name,
+/// /pattern/, or attribute=value.</summary>
 public static class FencingTarget
 {
-    /// <summary>The text for a level.</summary>
+    /// <summary>Formats the target of a level.</summary>
     public static string Of(FencingLevel level) =>
         level.Target ?? (level.TargetPattern is { } pattern ? $"/{pattern}/" : $"{level.TargetAttribute}={level.TargetValue}");
 
-    /// <summary>A level for whom the text means.</summary>
+    /// <summary>Parses a target and returns a level that has only its target set.</summary>
     public static FencingLevel Read(string text)
     {
         if (text.Length > 2 && text[0] == '/' && text[^1] == '/')
@@ -24,14 +24,14 @@ public static class FencingTarget
             : new FencingLevel { Target = text };
     }
 
-    /// <summary>Levels with the ids and numbers that they have in a cluster file: one after the other for each target,
-    /// in the order in which the targets come.</summary>
+    /// <summary>Assigns the IDs and indexes that levels get in a configuration file: consecutive from 1 for each
+    /// target, with targets in order of appearance.</summary>
     public static ValueList<FencingLevel> Numbered(IEnumerable<FencingLevel> levels)
     {
         var others = 0;
         return levels.GroupBy(Of, StringComparer.Ordinal).SelectMany(target =>
         {
-            // A pattern is no part of a name.
+            // A pattern or attribute cannot be used in an ID, so such targets are numbered.
             var name = target.First().Target ?? string.Create(CultureInfo.InvariantCulture, $"several-{++others}");
             return target.OrderBy(level => level.Index).Select((level, index) => level with
             {

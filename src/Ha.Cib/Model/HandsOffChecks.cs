@@ -1,14 +1,14 @@
 namespace Ha.InformationBase.Model;
 
-/// <summary>Whether a person has taken the cluster's hands off a resource, as far as that is written down without
-/// rules: for what was planned before and has not begun. Plans themselves know better.</summary>
+/// <summary>Checks whether a resource is in maintenance mode or unmanaged, without evaluating rules. It is used for
+/// actions that were planned earlier and have not started; the scheduler does its own complete evaluation.</summary>
 public static class HandsOffChecks
 {
-    /// <summary>True when the cluster, this node or the resource is in maintenance, or the resource is not managed.
-    /// </summary>
+    /// <summary>Returns true if the cluster, the node or the resource is in maintenance mode, or the resource is
+    /// unmanaged.</summary>
     /// <param name="cib">The committed state.</param>
-    /// <param name="resourceId">A primitive or an instance of one.</param>
-    /// <param name="node">Where it would be touched.</param>
+    /// <param name="resourceId">A primitive or one of its instances.</param>
+    /// <param name="node">The node on which the action would run.</param>
     public static bool IsUnmanaged(Cib cib, string resourceId, string node)
     {
         if (IsOn(cib.Configuration.Property("maintenance-mode"))
@@ -23,8 +23,8 @@ public static class HandsOffChecks
         return IsOn(maintenance) || (managed is not null && !IsOn(managed));
     }
 
-    /// <summary>Meta attributes of a primitive, the sets that win first: its own, then those of what it is in, then the
-    /// defaults.</summary>
+    /// <summary>Returns a primitive's meta attribute sets in order of precedence: its own, its template's, those of its
+    /// group or clone, and the defaults.</summary>
     internal static List<ValueList<AttributeSet>> MetaOf(Configuration configuration, string resourceId)
     {
         var id = resourceId.Split(':')[0];
@@ -36,7 +36,8 @@ public static class HandsOffChecks
             .Append(configuration.ResourceDefaults).ToList() ?? [];
     }
 
-    // The primitive first, then what it is in.
+    // Returns the primitive followed by the resources that contain it, innermost first, or an empty list if it is not
+    // found.
     private static List<Resource> PathTo(Resource resource, string id)
     {
         var inside = resource switch
@@ -48,6 +49,7 @@ public static class HandsOffChecks
         return inside is null or { Count: 0 } ? [] : resource.Id == id ? inside : [.. inside, resource];
     }
 
+    /// <summary>Returns the first value of an attribute in the sets that have no rule, or null.</summary>
     internal static string? Said(ValueList<AttributeSet> sets, string name) =>
         sets.Where(set => set.Rule is null).SelectMany(set => set.Values)
             .FirstOrDefault(pair => pair.Name == name).Value;

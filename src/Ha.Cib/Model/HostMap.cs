@@ -2,15 +2,14 @@ using System.Text;
 
 namespace Ha.InformationBase.Model;
 
-/// <summary>Texts that give something to each of several nodes: pcmk_host_map ("n1:7;n2:8") and pcmk_delay_base. Whoever
-/// reads or writes one does it here. A backslash takes the meaning from the blank, separator or backslash after it:
-/// "n1:My\ VM".</summary>
+/// <summary>Parses and formats per-node maps such as pcmk_host_map ("n1:7;n2:8") and pcmk_delay_base. A backslash
+/// escapes a following space, separator or backslash, as in "n1:My\ VM".</summary>
 public static class HostMap
 {
     private const string Ends = " ;\t\n";
     private const string Assigns = ":=";
 
-    /// <summary>The pairs of a text, in order. What is no pair is left out.</summary>
+    /// <summary>Returns the pairs in order, skipping items that are not pairs.</summary>
     public static ValueList<KeyValuePair<string, string>> Read(string text)
     {
         var pairs = new List<KeyValuePair<string, string>>();
@@ -43,7 +42,7 @@ public static class HostMap
         return pairs.ToValueList();
     }
 
-    /// <summary>One pair as a part of such a text.</summary>
+    /// <summary>Formats one pair, escaping its value.</summary>
     public static string Write(string name, string value)
     {
         var text = new StringBuilder(name).Append(':');
@@ -55,7 +54,7 @@ public static class HostMap
         return text.ToString();
     }
 
-    // Before anything else a backslash is itself, as in the names of a Windows domain.
+    // Before any other character, a backslash is literal, as in Windows domain names.
     private static bool IsEscape(string text, int at) => text[at] == '\\' && at + 1 < text.Length
         && (text[at + 1] == '\\' || Ends.Contains(text[at + 1], StringComparison.Ordinal)
             || Assigns.Contains(text[at + 1], StringComparison.Ordinal));

@@ -1,16 +1,16 @@
 namespace Ha.InformationBase.Model;
 
-/// <summary>Where a configured thing was written, for messages and reasons. Two origins always count as equal, so that
-/// moving a line changes no value.</summary>
-/// <param name="File">Path as the user gave it; empty where nobody wrote it (a default, a derived constraint).</param>
-/// <param name="Line">1 for the first line; 0 when unknown.</param>
-/// <param name="Column">1 for the first character; 0 when unknown.</param>
+/// <summary>The source position of a configuration element, for messages. All origins compare equal, so moving a line
+/// does not change the configuration's value.</summary>
+/// <param name="File">The path as the user gave it; empty for a default or derived element.</param>
+/// <param name="Line">The 1-based line number; 0 if unknown.</param>
+/// <param name="Column">The 1-based column number; 0 if unknown.</param>
 public readonly record struct Origin(string File, int Line, int Column)
 {
-    /// <summary>Id of the XML element that says it, for an imported one; null otherwise.</summary>
+    /// <summary>The ID of the XML element, for an imported configuration; otherwise null.</summary>
     public string? ElementId { get; init; }
 
-    /// <summary>Nobody wrote it.</summary>
+    /// <summary>The origin of an element that does not come from a file.</summary>
     public static Origin None => new("", 0, 0);
 
     /// <inheritdoc/>
@@ -19,7 +19,7 @@ public readonly record struct Origin(string File, int Line, int Column)
     /// <inheritdoc/>
     public override int GetHashCode() => 0;
 
-    /// <summary>file:line:column, or less where less is known.</summary>
+    /// <summary>Formats the position as file:line:column, omitting unknown parts.</summary>
     public override string ToString() =>
         string.IsNullOrEmpty(File) ? "" : Line == 0 ? File : Column == 0 ? $"{File}:{Line}" : $"{File}:{Line}:{Column}";
 }

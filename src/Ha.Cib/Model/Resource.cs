@@ -1,48 +1,50 @@
 namespace Ha.InformationBase.Model;
 
-/// <summary>Something the cluster keeps running.</summary>
+/// <summary>The base type of everything that the cluster manages: primitives, groups, clones, bundles and
+/// templates.</summary>
 public abstract record Resource
 {
     private protected Resource()
     {
     }
 
-    /// <summary>Its id, unique in the configuration.</summary>
+    /// <summary>The resource's ID, unique in the configuration.</summary>
     public required string Id { get; init; }
 
-    /// <summary>Meta attributes: priority, target-role, resource-stickiness and so on.</summary>
+    /// <summary>The meta attributes, such as priority, target-role and resource-stickiness.</summary>
     public ValueList<AttributeSet> Meta { get; init; }
 
-    /// <summary>Parameters of its agent (instance attributes).</summary>
+    /// <summary>The agent's parameters (Pacemaker's instance attributes).</summary>
     public ValueList<AttributeSet> Parameters { get; init; }
 
-    /// <summary>What it needs of a node's capacities.</summary>
+    /// <summary>The node capacities that the resource consumes.</summary>
     public ValueList<AttributeSet> Utilization { get; init; }
 
-    /// <summary>What an imported element says beside its id and agent, as written: Pacemaker takes these for meta
-    /// attributes that come before all others.</summary>
+    /// <summary>The XML attributes of an imported element other than its ID and agent, as written. Pacemaker treats
+    /// them as meta attributes with the highest precedence.</summary>
     public ValueMap<string> Attributes { get; init; }
 
-    /// <summary>Where it was written.</summary>
+    /// <summary>The source position of the definition.</summary>
     public Origin Origin { get; init; }
 }
 
-/// <summary>Which agent: ocf:heartbeat:IPaddr2, systemd:nginx, stonith:fence_ipmilan, ha:vip.</summary>
-/// <param name="Class">ocf, systemd, service, lsb, stonith (fence agents), ha (built in).</param>
-/// <param name="Provider">Of class ocf only; null otherwise.</param>
-/// <param name="Type">The agent's name.</param>
+/// <summary>The name of an agent, such as ocf:heartbeat:IPaddr2, systemd:nginx, stonith:fence_ipmilan or
+/// ha:vip.</summary>
+/// <param name="Class">The class: ocf, systemd, service, lsb, stonith (fence agents) or ha (built in).</param>
+/// <param name="Provider">The provider for class ocf; otherwise null.</param>
+/// <param name="Type">The agent's name within its class.</param>
 public sealed record AgentName(string Class, string? Provider, string Type)
 {
-    /// <summary>The class of fence agents.</summary>
+    /// <summary>The agent class of fence agents.</summary>
     public const string FencingClass = "stonith";
 
-    /// <summary>True for a fence agent.</summary>
+    /// <summary>True if this is a fence agent.</summary>
     public bool IsFencing => Class == FencingClass;
 
-    /// <summary>The parts, joined by colons.</summary>
+    /// <summary>Formats the name as class:type or class:provider:type.</summary>
     public override string ToString() => Provider is null ? $"{Class}:{Type}" : $"{Class}:{Provider}:{Type}";
 
-    /// <summary>Reads class:type or class:provider:type.</summary>
+    /// <summary>Parses class:type or class:provider:type. Class ocf requires a provider.</summary>
     public static bool TryParse(string text, out AgentName? name)
     {
         var parts = text.Split(':');
@@ -57,33 +59,34 @@ public sealed record AgentName(string Class, string? Provider, string Type)
     }
 }
 
-/// <summary>One service, address or device: what an agent manages.</summary>
+/// <summary>A single resource that one agent manages, such as a service, an IP address or a fence device.</summary>
 public sealed record Primitive : Resource
 {
-    /// <summary>The agent; null only where <see cref="TemplateId"/> names a template that has it.</summary>
+    /// <summary>The agent; null only if it comes from the template in <see cref="TemplateId"/>.</summary>
     public AgentName? Agent { get; init; }
 
-    /// <summary>The template it takes what it lacks from; null for none.</summary>
+    /// <summary>The ID of the template that supplies missing settings; null if there is none.</summary>
     public string? TemplateId { get; init; }
 
-    /// <summary>Operations with their settings.</summary>
+    /// <summary>The configured operations.</summary>
     public ValueList<OperationDefinition> Operations { get; init; }
 
-    /// <summary>True for a fencing device.</summary>
+    /// <summary>True if the primitive is a fence device.</summary>
     public bool IsFencingDevice => Agent?.Class == "stonith";
 }
 
-/// <summary>What primitives can share.</summary>
+/// <summary>A resource template: settings that several primitives share.</summary>
 public sealed record Template : Resource
 {
-    /// <summary>The agent.</summary>
+    /// <summary>The agent of the primitives that use this template.</summary>
     public AgentName? Agent { get; init; }
 
-    /// <summary>Operations with their settings.</summary>
+    /// <summary>The operations that primitives inherit.</summary>
     public ValueList<OperationDefinition> Operations { get; init; }
 
-    /// <summary>A primitive with what it takes from this template. Its own word wins: its blocks come later, and its
-    /// operations replace those of the same name and role. Source: the behaviour of Pacemaker 2.1 and 3.0.</summary>
+    /// <summary>Returns the primitive merged with this template. The primitive takes precedence: its attribute sets
+    /// come last, and its operations replace those with the same name and role. Source: the behavior of Pacemaker 2.1
+    /// and 3.0.</summary>
     public Primitive Complete(Primitive primitive) => primitive with
     {
         Agent = primitive.Agent ?? Agent,
@@ -95,7 +98,7 @@ public sealed record Template : Resource
             !primitive.Operations.Any(own => own.Name == operation.Name && RoleOf(own) == RoleOf(operation)))),
     };
 
-    // Operations without a role, and those of the role that every instance has, count as one.
+    // When merging, no role, Started and Unpromoted (Slave) count as the same role.
     private static string RoleOf(OperationDefinition operation) =>
         operation.Attributes.GetValueOrDefault("role")?.ToLowerInvariant() switch
         {
@@ -104,73 +107,74 @@ public sealed record Template : Resource
         };
 }
 
-/// <summary>Members that run together and start one after the other.</summary>
+/// <summary>A group of primitives that run on the same node and start in order.</summary>
 public sealed record Group : Resource
 {
-    /// <summary>The members, in starting order.</summary>
+    /// <summary>The members, in start order.</summary>
     public ValueList<Primitive> Members { get; init; }
 }
 
-/// <summary>Copies of a primitive or a group on several nodes.</summary>
+/// <summary>A primitive or group that runs as several instances, usually one per node.</summary>
 public sealed record Clone : Resource
 {
-    /// <summary>What is copied: a primitive or a group.</summary>
+    /// <summary>The primitive or group that is cloned.</summary>
     public required Resource Child { get; init; }
 
-    /// <summary>True where an imported file wrote the old element for a promotable clone.</summary>
+    /// <summary>True if an imported file used the legacy <c>master</c> element for a promotable clone.</summary>
     public bool IsLegacyPromotable { get; init; }
 
-    /// <summary>Its instances have two roles, as far as its own meta attributes say.</summary>
+    /// <summary>True if the clone is promotable according to its own meta attributes or its legacy element. Defaults
+    /// and rules are not evaluated.</summary>
     public bool IsPromotable => IsLegacyPromotable || Meta.Any(set => set.Values.Any(pair =>
         pair is { Name: "promotable", Value: "true" or "yes" or "on" or "y" or "1" }));
 }
 
-/// <summary>A container with a network, storage and perhaps a primitive inside.</summary>
+/// <summary>A Pacemaker bundle: a container with its network, its storage and optionally a primitive inside.</summary>
 public sealed record Bundle : Resource
 {
-    /// <summary>docker, podman or rkt.</summary>
+    /// <summary>The container technology: docker, podman or rkt.</summary>
     public required string Technology { get; init; }
 
-    /// <summary>Attributes of the container element: image, replicas, replicas-per-host, promoted-max, network,
-    /// run-command, options.</summary>
+    /// <summary>The attributes of the container element: image, replicas, replicas-per-host, promoted-max, network,
+    /// run-command and options.</summary>
     public ValueMap<string> Container { get; init; }
 
-    /// <summary>Attributes of the network element; null where there is none.</summary>
+    /// <summary>The attributes of the network element; null if there is none.</summary>
     public ValueMap<string>? Network { get; init; }
 
-    /// <summary>Port mappings.</summary>
+    /// <summary>The container's port mappings.</summary>
     public ValueList<ValueMap<string>> Ports { get; init; }
 
-    /// <summary>Storage mappings.</summary>
+    /// <summary>The container's storage mappings.</summary>
     public ValueList<ValueMap<string>> Storage { get; init; }
 
-    /// <summary>The primitive inside; null for none.</summary>
+    /// <summary>The primitive inside the container; null if there is none.</summary>
     public Primitive? Child { get; init; }
 }
 
-/// <summary>Settings of one operation of a primitive.</summary>
+/// <summary>The settings of one operation of a primitive.</summary>
 public sealed record OperationDefinition
 {
-    /// <summary>Id of the definition.</summary>
+    /// <summary>The definition's ID.</summary>
     public string Id { get; init; } = "";
 
-    /// <summary>start, stop, monitor, promote, demote, notify, migrate_to, migrate_from, reload-agent.</summary>
+    /// <summary>The action: start, stop, monitor, promote, demote, notify, migrate_to, migrate_from or
+    /// reload-agent.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Zero for an operation that does not recur.</summary>
+    /// <summary>The interval of a recurring operation; zero if it does not recur.</summary>
     public TimeSpan Interval { get; init; }
 
-    /// <summary>What the element itself says beside its name and interval (timeout, role, on-fail, enabled,
-    /// start-delay,
-    /// interval-origin, record-pending, OCF_CHECK_LEVEL), as written.</summary>
+    /// <summary>The other attributes of the operation, as written: timeout, role, on-fail, enabled, start-delay,
+    /// interval-origin, record-pending and OCF_CHECK_LEVEL.</summary>
     public ValueMap<string> Attributes { get; init; }
 
-    /// <summary>Meta attribute blocks of the operation.</summary>
+    /// <summary>The operation's meta attribute sets.</summary>
     public ValueList<AttributeSet> Meta { get; init; }
 
-    /// <summary>Instance attribute blocks of the operation.</summary>
+    /// <summary>The operation's instance attribute sets.</summary>
     public ValueList<AttributeSet> Parameters { get; init; }
 
-    /// <summary>Where it was written.</summary>
+    /// <summary>The source position of the definition.</summary>
     public Origin Origin { get; init; }
 }

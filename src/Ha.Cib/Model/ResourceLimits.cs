@@ -3,15 +3,16 @@ using Ha.Hocon;
 
 namespace Ha.InformationBase.Model;
 
-/// <summary>What the processes of a resource may use together.</summary>
-/// <param name="MemoryBytes">Memory; null for any.</param>
-/// <param name="Tasks">Processes and threads; null for any number.</param>
+/// <summary>The cgroup limits for all processes of a resource.</summary>
+/// <param name="MemoryBytes">The memory limit in bytes; null for no limit.</param>
+/// <param name="Tasks">The maximum number of processes and threads; null for no limit.</param>
 public sealed record ResourceLimits(long? MemoryBytes, long? Tasks)
 {
-    /// <summary>Any.</summary>
+    /// <summary>No limits.</summary>
     public static ResourceLimits None { get; } = new(null, null);
 
-    /// <summary>Those of a primitive or an instance of one. What cannot be read is no limit.</summary>
+    /// <summary>Returns the limits of a primitive or one of its instances, from the meta attributes limit-memory and
+    /// limit-tasks. An invalid value means no limit.</summary>
     public static ResourceLimits Of(Configuration configuration, string resourceId)
     {
         var meta = HandsOffChecks.MetaOf(configuration, resourceId);

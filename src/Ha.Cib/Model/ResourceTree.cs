@@ -1,9 +1,9 @@
 namespace Ha.InformationBase.Model;
 
-/// <summary>Resources that have others in them.</summary>
+/// <summary>Enumerates nested resources.</summary>
 public static class ResourceTree
 {
-    /// <summary>A resource, and after it what is in it.</summary>
+    /// <summary>Returns a resource followed by all resources that it contains.</summary>
     public static IEnumerable<Resource> Of(Resource resource) => resource switch
     {
         Group group => group.Members.Prepend<Resource>(group),

@@ -1,98 +1,99 @@
 namespace Ha.InformationBase.Model;
 
-/// <summary>A condition: on node attributes, dates, kinds of resource or operation, or other conditions.</summary>
+/// <summary>A condition in a rule. It tests a node attribute, the date, an agent or an operation, or combines other
+/// conditions.</summary>
 public abstract record RuleExpression
 {
     private protected RuleExpression()
     {
     }
 
-    /// <summary>Id of the element.</summary>
+    /// <summary>The expression's ID.</summary>
     public string Id { get; init; } = "";
 
-    /// <summary>Where it was written.</summary>
+    /// <summary>The source position of the definition.</summary>
     public Origin Origin { get; init; }
 }
 
-/// <summary>Several conditions, joined by and or by or.</summary>
+/// <summary>A list of conditions combined with AND or OR.</summary>
 public sealed record Rule : RuleExpression
 {
-    /// <summary>True when one of the expressions is enough.</summary>
+    /// <summary>True if one matching condition suffices; false if all must match.</summary>
     public bool IsOr { get; init; }
 
-    /// <summary>Score that the rule gives where it holds (location constraints); null for none.</summary>
+    /// <summary>The score that a location rule assigns to matching nodes; null if there is none.</summary>
     public string? Score { get; init; }
 
-    /// <summary>Node attribute that holds the score; null for none.</summary>
+    /// <summary>The node attribute that supplies the score; null if there is none.</summary>
     public string? ScoreAttribute { get; init; }
 
-    /// <summary>Role that the rule is limited to; null for any.</summary>
+    /// <summary>The role that the rule is limited to; null for any role.</summary>
     public string? Role { get; init; }
 
-    /// <summary>The conditions, in the order written.</summary>
+    /// <summary>The conditions, in file order.</summary>
     public ValueList<RuleExpression> Expressions { get; init; }
 }
 
-/// <summary>A test of a node attribute.</summary>
+/// <summary>A condition on a node attribute.</summary>
 public sealed record AttributeExpression : RuleExpression
 {
-    /// <summary>The attribute's name.</summary>
+    /// <summary>The name of the node attribute.</summary>
     public required string Attribute { get; init; }
 
-    /// <summary>lt, gt, lte, gte, eq, ne, defined, not_defined.</summary>
+    /// <summary>The operator: lt, gt, lte, gte, eq, ne, defined or not_defined.</summary>
     public required string Operation { get; init; }
 
-    /// <summary>What it is compared with; null for defined and not_defined.</summary>
+    /// <summary>The value to compare with; null for defined and not_defined.</summary>
     public string? Value { get; init; }
 
-    /// <summary>string, integer, number, version; null for a guess by the value.</summary>
+    /// <summary>The type of comparison: string, integer, number or version. If null, the type is inferred.</summary>
     public string? Type { get; init; }
 
-    /// <summary>literal, param or meta; null for literal.</summary>
+    /// <summary>How to interpret <see cref="Value"/>: literal, param (a resource parameter) or meta (a meta attribute).
+    /// Null means literal.</summary>
     public string? ValueSource { get; init; }
 }
 
-/// <summary>A test of the time.</summary>
+/// <summary>A condition on the date and time.</summary>
 public sealed record DateExpression : RuleExpression
 {
-    /// <summary>gt, lt, in_range, date_spec.</summary>
+    /// <summary>The operator: gt, lt, in_range or date_spec.</summary>
     public required string Operation { get; init; }
 
-    /// <summary>ISO 8601; null for none.</summary>
+    /// <summary>The start of the range in ISO 8601 format; null if there is none.</summary>
     public string? Start { get; init; }
 
-    /// <summary>ISO 8601; null for none.</summary>
+    /// <summary>The end of the range in ISO 8601 format; null if there is none.</summary>
     public string? End { get; init; }
 
-    /// <summary>Length of the range from its start: years, months, weeks, days, hours, minutes, seconds; null for none.
-    /// </summary>
+    /// <summary>The length of the range from its start, in years, months, weeks, days, hours, minutes and seconds; null
+    /// if there is none.</summary>
     public ValueMap<string>? Duration { get; init; }
 
-    /// <summary>Ranges: seconds, minutes, hours, monthdays, weekdays, yeardays, months, weeks, years, weekyears, moon;
-    /// null
-    /// for none.</summary>
+    /// <summary>The ranges of a date_spec: seconds, minutes, hours, monthdays, weekdays, yeardays, months, weeks,
+    /// years, weekyears and moon. Null if there is none.</summary>
     public ValueMap<string>? Specification { get; init; }
 }
 
-/// <summary>A test of a resource's agent, for defaults.</summary>
+/// <summary>A condition on a resource's agent, used in resource and operation defaults.</summary>
 public sealed record ResourceExpression : RuleExpression
 {
-    /// <summary>Agent class; null for any.</summary>
+    /// <summary>The agent class to match; null for any.</summary>
     public string? Class { get; init; }
 
-    /// <summary>Agent provider; null for any.</summary>
+    /// <summary>The agent provider to match; null for any.</summary>
     public string? Provider { get; init; }
 
-    /// <summary>Agent type; null for any.</summary>
+    /// <summary>The agent type to match; null for any.</summary>
     public string? Type { get; init; }
 }
 
-/// <summary>A test of an operation, for defaults.</summary>
+/// <summary>A condition on an operation, used in operation defaults.</summary>
 public sealed record OperationExpression : RuleExpression
 {
-    /// <summary>Name of the operation.</summary>
+    /// <summary>The operation name to match.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Interval, as written; null for any.</summary>
+    /// <summary>The interval to match, as written; null for any.</summary>
     public string? Interval { get; init; }
 }

@@ -2,17 +2,20 @@ using System.Runtime.CompilerServices;
 
 namespace Ha.InformationBase.Model;
 
-/// <summary>What pure functions gave for the same values, kept for a moment: in a simulated cluster every replica works
-/// out the same from the same bytes. Elsewhere nothing is kept, and everybody works for himself.</summary>
+/// <summary>A per-thread cache of pure function results, keyed by the identity of the arguments. It speeds up
+/// simulations, in which every replica computes the same results from the same objects. Outside a simulation, nothing
+/// is cached.</summary>
 public sealed class SharedWork : IDisposable
 {
-    /// <summary>A replica that is further behind than this many results works for itself. A power of two.</summary>
+    /// <summary>The number of cache slots, a power of two. A replica that lags by more results than this recomputes
+    /// them.</summary>
     private const int Places = 4096;
 
     [ThreadStatic]
     private static SharedWork? t_current;
 
-    // Large enough to make the garbage collector look at everything each time that one is made.
+    // Keeps a disposed cache for reuse. Its array is so large that allocating a new one triggers a full garbage
+    // collection.
     [ThreadStatic]
     private static SharedWork? t_free;
 
@@ -22,7 +25,7 @@ public sealed class SharedWork : IDisposable
     {
     }
 
-    /// <summary>From now on this thread shares, until the end of what is returned.</summary>
+    /// <summary>Enables the cache on this thread until the returned object is disposed.</summary>
     public static SharedWork Begin()
     {
         t_current = t_free ?? new SharedWork();
@@ -37,10 +40,10 @@ public sealed class SharedWork : IDisposable
         (t_current, t_free) = (null, this);
     }
 
-    /// <summary>The result for these two objects: the kept one, or a new one.</summary>
-    /// <param name="one">An object that nobody changes, by identity.</param>
-    /// <param name="other">Another one; null for none.</param>
-    /// <param name="make">The function: it knows nothing but these two.</param>
+    /// <summary>Returns the cached result for two objects, or computes it.</summary>
+    /// <param name="one">An immutable object, compared by reference.</param>
+    /// <param name="other">A second immutable object, or null.</param>
+    /// <param name="make">A pure function that depends only on these two objects.</param>
     public static TResult Of<TOne, TOther, TResult>(TOne one, TOther other, Func<TOne, TOther, TResult> make)
         where TOne : class
         where TOther : class?

@@ -1,48 +1,47 @@
 namespace Ha.InformationBase.Model;
 
-/// <summary>What the cluster knows of itself: nodes, what agents last said, fencing, tickets.</summary>
+/// <summary>The observed state of the cluster: nodes, operation history, fencing and tickets.</summary>
 public sealed record Status
 {
-    /// <summary>Nothing known.</summary>
+    /// <summary>A status without any information.</summary>
     public static Status Empty { get; } = new();
 
-    /// <summary>How many changes were applied: tells what a node knew when it spoke.</summary>
+    /// <summary>The number of changes applied, including rejected ones. A node's report uses it to state which intents
+    /// the node had seen.</summary>
     public long Sequence { get; init; }
 
-    /// <summary>State of each node, in the order in which they became known.</summary>
+    /// <summary>The state of each node, in the order in which the nodes first appeared.</summary>
     public ValueList<NodeState> Nodes { get; init; }
 
-    /// <summary>Tickets.</summary>
+    /// <summary>The tickets and their state.</summary>
     public ValueList<Ticket> Tickets { get; init; }
 
-    /// <summary>Whether the partition has quorum; null where an imported file does not say.</summary>
+    /// <summary>True if the partition has quorum; null if an imported file does not specify it.</summary>
     public bool? HasQuorum { get; init; }
 
-    /// <summary>Id of the coordinator's node; null when there is none.</summary>
+    /// <summary>The ID of the coordinator's node; null if there is none.</summary>
     public string? CoordinatorId { get; init; }
 
-    /// <summary>Fencing requests and their results, oldest first, at most <see cref="FencingHistoryLimit"/>.</summary>
+    /// <summary>The fencing requests and their results, oldest first. Finished requests beyond
+    /// <see cref="FencingHistoryLimit"/> are dropped. Invariant: at most one request per target is pending.</summary>
     public ValueList<FencingRecord> Fencing { get; init; }
 
-    /// <summary>One-time moves that people asked for, at most one for each resource. While one is here the policy
-    /// engine
-    /// wants the resource on its target with infinity, or bans the nodes that it shall leave.</summary>
+    /// <summary>The requested one-time moves, at most one per resource. During a move, the scheduler gives the target
+    /// node a score of INFINITY, or bans the nodes that the resource must leave.</summary>
     public ValueList<MoveRequest> Moves { get; init; }
 
-    /// <summary>Primitives as they were before the configuration lost or changed them, oldest first, while some node
-    /// has
-    /// history of them: what was started with them must be stopped with them. At most <see cref="FormerLimit"/> of one
-    /// id.
-    /// </summary>
+    /// <summary>Earlier definitions of removed or changed primitives that still have history on some node, oldest
+    /// first. A resource must be stopped with the parameters that it was started with. At most
+    /// <see cref="FormerLimit"/> are kept per ID.</summary>
     public ValueList<Primitive> Former { get; init; }
 
-    /// <summary>How many former states of one primitive are kept.</summary>
+    /// <summary>The maximum number of earlier definitions kept per primitive.</summary>
     public const int FormerLimit = 4;
 
-    /// <summary>How many finished fencing records are kept.</summary>
+    /// <summary>The number of most recent fencing records that are kept.</summary>
     public const int FencingHistoryLimit = 200;
 
-    /// <summary>The state of a node by its name; null when nothing is known.</summary>
+    /// <summary>Returns the state of the named node, or null if there is none.</summary>
     public NodeState? Find(string node)
     {
         foreach (var state in Nodes)
@@ -57,37 +56,39 @@ public sealed record Status
     }
 }
 
-/// <summary>What is known of one node.</summary>
+/// <summary>The observed state of one node (Pacemaker's node_state).</summary>
 public sealed record NodeState
 {
     /// <summary>The node's name.</summary>
     public required string Name { get; init; }
 
-    /// <summary>The node's id.</summary>
+    /// <summary>The node's ID.</summary>
     public required string Id { get; init; }
 
-    /// <summary>Is it in the membership; null when nothing was ever said.</summary>
+    /// <summary>True if the host is in the cluster membership; null if that has never been recorded.</summary>
     public bool? IsMember { get; init; }
 
-    /// <summary>Seconds since 1970 at which it became a member; 0 when unknown.</summary>
+    /// <summary>The time when the node became a member, in Unix seconds; 0 if unknown.</summary>
     public long MemberSince { get; init; }
 
-    /// <summary>Does our program run on it, as the process group says; null when nothing was ever said.</summary>
+    /// <summary>True if the node's daemon is running and has reported; null if that has never been recorded.</summary>
     public bool? IsProcessUp { get; init; }
 
-    /// <summary>Seconds since 1970 at which the program appeared; 0 when unknown.</summary>
+    /// <summary>The time when the daemon last appeared or disappeared, in Unix seconds; 0 if unknown.</summary>
     public long ProcessSince { get; init; }
 
-    /// <summary>Pacemaker's join state: member, down, pending, banned; null when nothing was said.</summary>
+    /// <summary>Pacemaker's join state: member, down, pending or banned. Null if it has never been recorded.</summary>
     public string? Join { get; init; }
 
-    /// <summary>What it is expected to be: member or down; null when nothing was said.</summary>
+    /// <summary>The expected state: member, or down after a clean shutdown or fencing. Null if it has never been
+    /// recorded.</summary>
     public string? Expected { get; init; }
 
-    /// <summary>Whether it is there, in one word that changes whenever it comes, joins or goes.</summary>
+    /// <summary>A token that changes whenever the node appears, joins or leaves.</summary>
     public string Presence => $"{IsMember}/{IsProcessUp}/{Join}/{Incarnation}";
 
-    /// <summary>Its presence, and which failures are counted there: what a decision to fence it rests on.</summary>
+    /// <summary>A token made of <see cref="Presence"/> and the names of the node's fail counts. A fencing request is
+    /// rejected if this has changed since it was planned.</summary>
     public string Standing => $"{Presence}/{string.Join(',', Failures)}";
 
     private IEnumerable<string> Failures => Attributes
@@ -95,87 +96,86 @@ public sealed record NodeState
         .Where(pair => pair.Name.StartsWith("fail-count-", StringComparison.Ordinal))
         .Select(pair => pair.Name);
 
-    /// <summary>Random number of the running program, new at each start of it, as 32 hex digits; empty when
-    /// unknown.</summary>
+    /// <summary>The random ID of the daemon's current run, followed by a counter that increases when the node has
+    /// stopped resources on its own. Empty if unknown.</summary>
     public string Incarnation { get; init; } = "";
 
-    /// <summary>For a remote node: fenced since its last connection.</summary>
+    /// <summary>True if this remote node has been fenced since its last connection.</summary>
     public bool IsRemoteFenced { get; init; }
 
-    /// <summary>For a remote node: in maintenance when last seen.</summary>
+    /// <summary>True if this remote node was in maintenance mode when it was last seen.</summary>
     public bool IsInMaintenance { get; init; }
 
-    /// <summary>True for a remote node.</summary>
+    /// <summary>True if this is a remote node (Pacemaker Remote).</summary>
     public bool IsRemote { get; init; }
 
-    /// <summary>Attributes that vanish when the node leaves: fail counts, promotion scores, shutdown, standby until
-    /// reboot.
-    /// </summary>
+    /// <summary>The transient attributes, which are cleared when the node leaves: fail counts, promotion scores,
+    /// shutdown, and standby until reboot.</summary>
     public ValueList<AttributeSet> Attributes { get; init; }
 
-    /// <summary>Capacities that vanish when the node leaves.</summary>
+    /// <summary>The transient utilization capacities, which are cleared when the node leaves.</summary>
     public ValueList<AttributeSet> Utilization { get; init; }
 
-    /// <summary>What agents on this node last said, by resource (instance).</summary>
+    /// <summary>The operation history on this node, by resource or clone instance.</summary>
     public ValueList<ResourceHistory> History { get; init; }
 
-    /// <summary>What an imported file says beside these, as written.</summary>
+    /// <summary>The other attributes of the node's state in an imported file, as written.</summary>
     public ValueMap<string> ImportedAttributes { get; init; }
 
-    /// <summary>Where an imported file says it.</summary>
+    /// <summary>The source position in an imported file.</summary>
     public Origin Origin { get; init; }
 }
 
-/// <summary>What an agent on a node last said about one resource (instance).</summary>
+/// <summary>The operation history of one resource or clone instance on one node (Pacemaker's lrm_resource).</summary>
 public sealed record ResourceHistory
 {
-    /// <summary>Id of the resource, with ":n" for an instance of a globally unique clone.</summary>
+    /// <summary>The resource's ID, with ":n" appended for an instance of a globally unique clone.</summary>
     public required string ResourceId { get; init; }
 
-    /// <summary>The agent.</summary>
+    /// <summary>The agent that ran the operations.</summary>
     public required AgentName Agent { get; init; }
 
-    /// <summary>Container that the resource ran in; null for none.</summary>
+    /// <summary>The container resource that the resource ran in; null if there is none.</summary>
     public string? Container { get; init; }
 
-    /// <summary>Seconds since 1970 of a shutdown lock; 0 for none.</summary>
+    /// <summary>The time of a shutdown lock in Unix seconds; 0 if there is none.</summary>
     public long ShutdownLock { get; init; }
 
-    /// <summary>The entries, in the order recorded.</summary>
+    /// <summary>The history entries, in the order recorded.</summary>
     public ValueList<HistoryEntry> Entries { get; init; }
 
-    /// <summary>Where an imported file says it.</summary>
+    /// <summary>The source position in an imported file.</summary>
     public Origin Origin { get; init; }
 }
 
-/// <summary>How an operation ended. Numbers are Pacemaker's.</summary>
+/// <summary>The execution status of an operation. The numeric values are Pacemaker's.</summary>
 public enum OperationStatus
 {
-    /// <summary>Not yet known.</summary>
+    /// <summary>The status is not known.</summary>
     Unknown = -2,
 
-    /// <summary>Committed to be run, or running.</summary>
+    /// <summary>The operation's intent is committed, and the operation is queued or running.</summary>
     Pending = -1,
 
-    /// <summary>The agent answered.</summary>
+    /// <summary>The agent finished and returned an exit code.</summary>
     Done = 0,
 
-    /// <summary>Called off before it ran.</summary>
+    /// <summary>The operation was canceled before it ran.</summary>
     Cancelled = 1,
 
-    /// <summary>Killed at its time-out.</summary>
+    /// <summary>The agent was killed at its timeout.</summary>
     Timeout = 2,
 
-    /// <summary>The agent does not have this action.</summary>
+    /// <summary>The agent does not support the action.</summary>
     NotSupported = 3,
 
-    /// <summary>The agent answered with a failure.</summary>
+    /// <summary>The agent failed or returned an unexpected exit code.</summary>
     Error = 4,
 
-    /// <summary>Failure that bans the node.</summary>
+    /// <summary>A failure that bans the resource from this node.</summary>
     HardError = 5,
 
-    /// <summary>Failure that bans every node.</summary>
+    /// <summary>A failure that bans the resource from all nodes.</summary>
     FatalError = 6,
 
     /// <summary>The agent is not installed.</summary>
@@ -184,198 +184,206 @@ public enum OperationStatus
     /// <summary>The executor could not be reached.</summary>
     NotConnected = 8,
 
-    /// <summary>The request made no sense.</summary>
+    /// <summary>The request was invalid.</summary>
     Invalid = 9,
 
-    /// <summary>No fencing device for the target.</summary>
+    /// <summary>No fence device is available for the target.</summary>
     NoFenceDevice = 10,
 
-    /// <summary>Secrets are missing.</summary>
+    /// <summary>The secrets that the agent needs are missing.</summary>
     NoSecrets = 11,
 }
 
-/// <summary>One operation in a resource's history. Fields are those of Pacemaker's lrm_rsc_op.</summary>
+/// <summary>One operation in a resource's history. The fields correspond to Pacemaker's lrm_rsc_op.</summary>
 public sealed record HistoryEntry
 {
-    /// <summary>Id of the entry, such as vip_last_0 or vip_monitor_10000.</summary>
+    /// <summary>The entry's ID, such as vip_last_0 or vip_monitor_10000.</summary>
     public required string Id { get; init; }
 
-    /// <summary>start, stop, monitor, ...</summary>
+    /// <summary>The action, such as start, stop or monitor.</summary>
     public required string Operation { get; init; }
 
-    /// <summary>resource_operation_intervalms; empty when the file has none.</summary>
+    /// <summary>The key RESOURCE_OPERATION_INTERVAL, with the interval in milliseconds; empty if an imported file has
+    /// none.</summary>
     public string OperationKey { get; init; } = "";
 
-    /// <summary>Zero for an operation that does not recur.</summary>
+    /// <summary>The interval of a recurring operation; zero if it does not recur.</summary>
     public TimeSpan Interval { get; init; }
 
-    /// <summary>Order among the operations of one node; −1 while pending.</summary>
+    /// <summary>The operation's position among the operations of its node; -1 while it is pending.</summary>
     public int CallId { get; init; }
 
-    /// <summary>How it ended.</summary>
+    /// <summary>The execution status.</summary>
     public OperationStatus Status { get; init; }
 
     /// <summary>The agent's exit code.</summary>
     public int ExitCode { get; init; }
 
-    /// <summary>Action:transition:expected exit code:uuid of the plan that asked for it.</summary>
+    /// <summary>Identifies the action that requested the operation, in the form
+    /// action:transition:expected-exit-code:owner.</summary>
     public string TransitionKey
     {
         get => Key.ToString();
         init => Key = TransitionMark.Of(value);
     }
 
-    /// <summary>status:exit code;transition key, where a file has it.</summary>
+    /// <summary>Pacemaker's transition-magic, in the form status:exit-code;transition-key. Empty unless an imported
+    /// file has it.</summary>
     public string TransitionMagic
     {
         get => Magic.ToString();
         init => Magic = TransitionMark.Of(value);
     }
 
-    /// <summary>Node that it ran on; empty when the file does not say.</summary>
+    /// <summary>The node that ran the operation; empty if an imported file does not specify it.</summary>
     public string OnNode { get; init; } = "";
 
-    /// <summary>Why it failed, in the agent's words.</summary>
+    /// <summary>The exit reason that the agent reported.</summary>
     public string ExitReason { get; init; } = "";
 
-    /// <summary>Seconds since 1970 of the last change of the exit code; 0 when unknown.</summary>
+    /// <summary>The time when the exit code last changed, in Unix seconds; 0 if unknown.</summary>
     public long LastChange { get; init; }
 
-    /// <summary>Seconds since 1970 of the last run; 0 when unknown.</summary>
+    /// <summary>The time of the last run in Unix seconds; 0 if unknown.</summary>
     public long LastRun { get; init; }
 
-    /// <summary>How long the agent took, in milliseconds.</summary>
+    /// <summary>The agent's run time in milliseconds.</summary>
     public long ExecTimeMs { get; init; }
 
-    /// <summary>How long it waited for its turn, in milliseconds.</summary>
+    /// <summary>The time that the operation was queued, in milliseconds.</summary>
     public long QueueTimeMs { get; init; }
 
-    /// <summary>Digest of all parameters; null where the file has none.</summary>
+    /// <summary>The digest of all parameters; null if there is none.</summary>
     public string? Digest { get; init; }
 
-    /// <summary>Digest of the parameters that need a restart; null for none.</summary>
+    /// <summary>The digest of the parameters whose change requires a restart; null if there is none.</summary>
     public string? RestartDigest { get; init; }
 
-    /// <summary>Names of the parameters that need a restart, separated by blanks; null for none.</summary>
+    /// <summary>The space-separated names of the parameters whose change requires a restart; null if there are
+    /// none.</summary>
     public string? ForceRestart { get; init; }
 
-    /// <summary>Digest without secret parameters; null for none.</summary>
+    /// <summary>The digest of the parameters that are not secret; null if there is none.</summary>
     public string? SecureDigest { get; init; }
 
-    /// <summary>Names of secret parameters, separated by blanks; null for none.</summary>
+    /// <summary>The space-separated names of the secret parameters; null if there are none.</summary>
     public string? SecureParameters { get; init; }
 
-    /// <summary>Where a live migration came from; null for none.</summary>
+    /// <summary>The source node of a live migration; otherwise null.</summary>
     public string? MigrateSource { get; init; }
 
-    /// <summary>Where a live migration went; null for none.</summary>
+    /// <summary>The target node of a live migration; otherwise null.</summary>
     public string? MigrateTarget { get; init; }
 
-    /// <summary>Of a pending entry: the <see cref="Ha.InformationBase.Model.Status.Sequence"/> at which it was intended; 0
-    /// otherwise.
-    /// </summary>
+    /// <summary>For a pending entry, the <see cref="Model.Status.Sequence"/> at which its intent was applied; otherwise
+    /// 0.</summary>
     public long IntendedAt { get; init; }
 
-    /// <summary>Feature set of the writer, as Pacemaker writes it; empty for none.</summary>
+    /// <summary>The feature set of the Pacemaker version that wrote the entry; empty if there is none.</summary>
     public string FeatureSet { get; init; } = "";
 
-    /// <summary>Where an imported file says it.</summary>
+    /// <summary>The source position in an imported file.</summary>
     public Origin Origin { get; init; }
 
-    /// <summary>The exit code that was expected; −1 where the transition key does not say.</summary>
+    /// <summary>The expected exit code from the transition key; -1 if the key has none.</summary>
     public int ExpectedExitCode => Key.HasParts ? Key.Expected : TransitionMark.ExpectedOf(TransitionKey);
 
-    /// <summary>The transition key, in parts where a large file was read.</summary>
+    /// <summary>The storage for <see cref="TransitionKey"/>, in parsed form if it was read from a large file.</summary>
     internal TransitionMark Key { get; init; }
 
-    /// <summary>The longer form of it.</summary>
+    /// <summary>The storage for <see cref="TransitionMagic"/>.</summary>
     internal TransitionMark Magic { get; init; }
 }
 
-/// <summary>A ticket and its state.</summary>
+/// <summary>The state of a ticket, which authorizes one site of a multi-site cluster to run certain
+/// resources.</summary>
 public sealed record Ticket
 {
-    /// <summary>The ticket's name.</summary>
+    /// <summary>The ticket's ID.</summary>
     public required string Id { get; init; }
 
-    /// <summary>Is it here.</summary>
+    /// <summary>True if the ticket is granted to this cluster.</summary>
     public bool IsGranted { get; init; }
 
-    /// <summary>Is it held back.</summary>
+    /// <summary>True if the ticket is in standby, so that its resources are stopped although it may be
+    /// granted.</summary>
     public bool IsStandby { get; init; }
 
-    /// <summary>Seconds since 1970 of the last grant; null for never.</summary>
+    /// <summary>The time of the last grant in Unix seconds; null if it was never granted.</summary>
     public long? LastGranted { get; init; }
 
-    /// <summary>Everything that the file says of it.</summary>
+    /// <summary>All attributes of the ticket, as set by an imported file or by commands.</summary>
     public ValueMap<string> Attributes { get; init; }
 
-    /// <summary>The same, or of one that no file or command said attributes of, its state.</summary>
+    /// <summary>Returns <see cref="Attributes"/>, or, if that is empty, the granted and standby flags as
+    /// attributes.</summary>
     public ValueMap<string> AllAttributes() => !Attributes.IsEmpty ? Attributes : ValueMap<string>.Of(
         [new("granted", IsGranted ? "true" : "false"), new("standby", IsStandby ? "true" : "false")]);
 }
 
-/// <summary>How far a fencing request is.</summary>
+/// <summary>The state of a fencing request.</summary>
 public enum FencingState
 {
-    /// <summary>Committed; a node works on it.</summary>
+    /// <summary>The request is committed and has no result yet.</summary>
     Pending,
 
-    /// <summary>The target is surely harmless.</summary>
+    /// <summary>The target is fenced.</summary>
     Succeeded,
 
-    /// <summary>No device could do it.</summary>
+    /// <summary>All devices failed, or the request was canceled.</summary>
     Failed,
 }
 
-/// <summary>One fencing request.</summary>
+/// <summary>A fencing request and its result.</summary>
 public sealed record FencingRecord
 {
-    /// <summary>The <see cref="Error"/> of a request whose target came back before a device had reported.</summary>
+    /// <summary>The <see cref="Error"/> of a request that was canceled because its target rejoined before a device
+    /// reported success.</summary>
     public const string JoinedAgain = "called off: it joined again with a new program";
 
-    /// <summary>Unique in the cluster.</summary>
+    /// <summary>The request's cluster-wide unique ID.</summary>
     public required string Id { get; init; }
 
-    /// <summary>Name of the node to be made harmless.</summary>
+    /// <summary>The name of the node to fence.</summary>
     public required string Target { get; init; }
 
-    /// <summary>reboot, off or on.</summary>
+    /// <summary>The action: reboot, off or on.</summary>
     public required string Action { get; init; }
 
-    /// <summary>Why, as a sentence.</summary>
+    /// <summary>The reason for the request, for display.</summary>
     public string Reason { get; init; } = "";
 
-    /// <summary>Who asked: the coordinator's name, or a person's.</summary>
+    /// <summary>The requester: the coordinator's node name or a user name.</summary>
     public string Origin { get; init; } = "";
 
-    /// <summary>The node that carries it out; empty for a person's confirmation.</summary>
+    /// <summary>The node that executes the request; empty for a manual confirmation.</summary>
     public string Executor { get; init; } = "";
 
-    /// <summary>The device that did it, or those that were tried.</summary>
+    /// <summary>The device that fenced the target, or several joined by "+".</summary>
     public string Device { get; init; } = "";
 
-    /// <summary>How far it is.</summary>
+    /// <summary>The state of the request.</summary>
     public FencingState State { get; init; }
 
-    /// <summary>What went wrong; empty otherwise.</summary>
+    /// <summary>The error of a failed request; otherwise empty.</summary>
     public string Error { get; init; } = "";
 
-    /// <summary>Transition key of the action that asked for it; empty for a person's request.</summary>
+    /// <summary>The transition key of the action that requested the fencing; empty if there is none, as for a manual
+    /// request.</summary>
     public string TransitionKey { get; init; } = "";
 
-    /// <summary>Seconds since 1970.</summary>
+    /// <summary>The time of the request in Unix seconds.</summary>
     public long RequestedAt { get; init; }
 
-    /// <summary>Seconds since 1970; 0 while pending.</summary>
+    /// <summary>The time of the result in Unix seconds; 0 while the request is pending.</summary>
     public long CompletedAt { get; init; }
 }
 
-/// <summary>A one-time move.</summary>
-/// <param name="ResourceId">What shall move.</param>
-/// <param name="ToNode">Where to; null for anywhere but <paramref name="FromNodes"/>.</param>
-/// <param name="FromNodes">Where it was active when the move was asked for.</param>
-/// <param name="Reason">Why, in the person's words.</param>
-/// <param name="At">Seconds since 1970.</param>
+/// <summary>A one-time move of a resource.</summary>
+/// <param name="ResourceId">The resource to move.</param>
+/// <param name="ToNode">The target node; null for any node not in <paramref name="FromNodes"/>.</param>
+/// <param name="FromNodes">The nodes where the resource was active when the move was requested.</param>
+/// <param name="Reason">The reason that the user gave.</param>
+/// <param name="At">The time of the request in Unix seconds.</param>
 public sealed record MoveRequest(
     string ResourceId, string? ToNode, ValueList<string> FromNodes, string Reason, long At);

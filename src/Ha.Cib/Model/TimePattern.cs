@@ -3,19 +3,19 @@ using System.Text;
 
 namespace Ha.InformationBase.Model;
 
-/// <summary>A time in the words of date(1), of which Pacemaker's alerts speak: %H:%M:%S.%06N.</summary>
+/// <summary>Formats times with date(1) patterns such as %H:%M:%S.%06N, which Pacemaker's alerts use.</summary>
 public static class TimePattern
 {
     private const int MaxWidth = 9;
 
-    /// <summary>What can stand behind a %, for messages.</summary>
+    /// <summary>The supported format specifiers, for error messages.</summary>
     public const string Known = "%Y %y %m %d %e %j %H %I %p %M %S %N (with a width: %06N) %s %z %Z %a %A %b %B %F %T %D %R %%";
 
-    /// <summary>The first thing in a pattern that is not known; null where all is.</summary>
+    /// <summary>Returns the first unsupported specifier in a pattern, or null if the pattern is valid.</summary>
     public static string? Wrong(string pattern) =>
         TryShow(pattern, DateTimeOffset.UnixEpoch, out var wrong) is null ? wrong : null;
 
-    /// <summary>A time by a pattern that was checked.</summary>
+    /// <summary>Formats a time. Returns an empty string if the pattern is invalid.</summary>
     public static string Show(string pattern, DateTimeOffset at) => TryShow(pattern, at, out _) ?? "";
 
     private static string? TryShow(string pattern, DateTimeOffset at, out string wrong)

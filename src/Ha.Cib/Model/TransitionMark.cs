@@ -2,13 +2,13 @@ using System.Globalization;
 
 namespace Ha.InformationBase.Model;
 
-/// <summary>Which action of which plan an operation was, as a history says it: "action:transition:expected exit
-/// code:owner", and before it, in the longer form, "status:exit code;". From a large file it is kept in parts, for the
-/// owner is the same in thousands of entries and nearly nobody asks for the text; from elsewhere as the text. Both are
-/// equal where their texts are.</summary>
+/// <summary>A transition key ("action:transition:expected-exit-code:owner"), or a transition magic, which adds the
+/// prefix "status:exit-code;". Values from large files are stored in parsed form, because thousands of entries share
+/// the owner and the text is rarely needed. Other values are stored as text. Two values are equal if their texts
+/// are.</summary>
 internal readonly struct TransitionMark : IEquatable<TransitionMark>
 {
-    // The owner where there are parts; otherwise the whole text.
+    // The owner in the parsed forms; otherwise the whole text.
     private readonly string? _text;
     private readonly Form _form;
 
@@ -25,34 +25,34 @@ internal readonly struct TransitionMark : IEquatable<TransitionMark>
         Magic,
     }
 
-    /// <summary>Number of the action in its transition; so with the others, of which each counts only in parts.
-    /// </summary>
+    /// <summary>The action's number in its transition. This and the other numbers are valid only if
+    /// <see cref="HasParts"/> is true.</summary>
     public int Action { get; private init; }
 
-    /// <summary>Number of the transition.</summary>
+    /// <summary>The transition number.</summary>
     public int Transition { get; private init; }
 
-    /// <summary>The exit code that was expected.</summary>
+    /// <summary>The expected exit code.</summary>
     public int Expected { get; private init; }
 
-    /// <summary>How it ended.</summary>
+    /// <summary>The execution status, in a transition magic.</summary>
     public int Status { get; private init; }
 
-    /// <summary>The exit code that came.</summary>
+    /// <summary>The actual exit code, in a transition magic.</summary>
     public int ExitCode { get; private init; }
 
-    /// <summary>True when the parts are known.</summary>
+    /// <summary>True if the value is stored in parsed form.</summary>
     public bool HasParts => _form != Form.Text;
 
-    /// <summary>A text, whatever it says.</summary>
+    /// <summary>Wraps a text without parsing it.</summary>
     public static TransitionMark Of(string text) =>
         string.IsNullOrEmpty(text) ? default : new TransitionMark(text, Form.Text);
 
-    /// <summary>The parts of a key.</summary>
+    /// <summary>Creates a transition key in parsed form.</summary>
     public static TransitionMark Key(int action, int transition, int expected, string owner) =>
         new(owner, Form.Key) { Action = action, Transition = transition, Expected = expected };
 
-    /// <summary>The expected exit code that a key's text names; −1 for none.</summary>
+    /// <summary>Returns the expected exit code in the text of a key, or -1 if the text is not a valid key.</summary>
     public static int ExpectedOf(string text)
     {
         var key = text.AsSpan();
@@ -69,7 +69,7 @@ internal readonly struct TransitionMark : IEquatable<TransitionMark>
             : -1;
     }
 
-    /// <summary>The longer form of this key, which has parts.</summary>
+    /// <summary>Creates the transition magic for this key, which must be in parsed form.</summary>
     public TransitionMark Magic(int status, int exitCode) => new(_text!, Form.Magic)
     {
         Action = Action, Transition = Transition, Expected = Expected, Status = status, ExitCode = exitCode,
@@ -87,7 +87,7 @@ internal readonly struct TransitionMark : IEquatable<TransitionMark>
     /// <inheritdoc/>
     public override int GetHashCode() => string.GetHashCode(ToString(), StringComparison.Ordinal);
 
-    /// <summary>The text.</summary>
+    /// <summary>Formats the value as Pacemaker writes it.</summary>
     public override string ToString() => _form switch
     {
         Form.Key => string.Create(CultureInfo.InvariantCulture, $"{Action}:{Transition}:{Expected}:{_text}"),

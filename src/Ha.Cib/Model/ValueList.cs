@@ -4,8 +4,8 @@ using System.Runtime.CompilerServices;
 
 namespace Ha.InformationBase.Model;
 
-/// <summary>An immutable list that compares by content. A record with an <see cref="ImmutableArray{T}"/> in it would
-/// compare that array by reference, so two equal values would be unequal.</summary>
+/// <summary>An immutable list with value equality. A record that holds an <see cref="ImmutableArray{T}"/> would compare
+/// it by reference, so records with equal contents would be unequal.</summary>
 [CollectionBuilder(typeof(ValueList), nameof(ValueList.Create))]
 public readonly struct ValueList<T> : IReadOnlyList<T>, IEquatable<ValueList<T>>
 {
@@ -13,13 +13,13 @@ public readonly struct ValueList<T> : IReadOnlyList<T>, IEquatable<ValueList<T>>
 
     internal ValueList(T[] items) => _items = items;
 
-    /// <summary>The list without elements.</summary>
+    /// <summary>The empty list.</summary>
     public static ValueList<T> Empty => default;
 
     /// <inheritdoc/>
     public int Count => _items?.Length ?? 0;
 
-    /// <summary>True for a list without elements.</summary>
+    /// <summary>True if the list has no elements.</summary>
     public bool IsEmpty => Count == 0;
 
     /// <inheritdoc/>
@@ -27,16 +27,16 @@ public readonly struct ValueList<T> : IReadOnlyList<T>, IEquatable<ValueList<T>>
 
     private T[] Items => _items ?? [];
 
-    /// <summary>The elements, without a copy.</summary>
+    /// <summary>Returns the elements without copying them.</summary>
     public ReadOnlySpan<T> AsSpan() => Items;
 
-    /// <summary>This list with one more element at its end.</summary>
+    /// <summary>Returns a copy of the list with an element appended.</summary>
     public ValueList<T> Add(T item) => new([.. Items, item]);
 
-    /// <summary>This list with other elements after its own.</summary>
+    /// <summary>Returns a copy of the list with elements appended.</summary>
     public ValueList<T> AddRange(IEnumerable<T> items) => new([.. Items, .. items]);
 
-    /// <summary>This list with the element at <paramref name="index"/> replaced.</summary>
+    /// <summary>Returns a copy of the list with the element at <paramref name="index"/> replaced.</summary>
     public ValueList<T> SetItem(int index, T item)
     {
         var copy = (T[])Items.Clone();
@@ -44,7 +44,7 @@ public readonly struct ValueList<T> : IReadOnlyList<T>, IEquatable<ValueList<T>>
         return new ValueList<T>(copy);
     }
 
-    /// <summary>An enumerator that does not allocate.</summary>
+    /// <summary>Returns an enumerator that does not allocate.</summary>
     public Enumerator GetEnumerator() => new(Items);
 
     IEnumerator<T> IEnumerable<T>.GetEnumerator() => ((IEnumerable<T>)Items).GetEnumerator();
@@ -94,13 +94,13 @@ public readonly struct ValueList<T> : IReadOnlyList<T>, IEquatable<ValueList<T>>
     /// <inheritdoc/>
     public override string ToString() => $"[{string.Join(", ", Items)}]";
 
-    /// <summary>Compares by content.</summary>
+    /// <summary>Returns true if the lists have equal elements in the same order.</summary>
     public static bool operator ==(ValueList<T> left, ValueList<T> right) => left.Equals(right);
 
-    /// <summary>Compares by content.</summary>
+    /// <summary>Returns true if the lists differ in their elements or order.</summary>
     public static bool operator !=(ValueList<T> left, ValueList<T> right) => !left.Equals(right);
 
-    /// <summary>Walks a <see cref="ValueList{T}"/>.</summary>
+    /// <summary>Enumerates a <see cref="ValueList{T}"/>.</summary>
     public struct Enumerator
     {
         private readonly T[] _items;
@@ -112,20 +112,20 @@ public readonly struct ValueList<T> : IReadOnlyList<T>, IEquatable<ValueList<T>>
             _index = -1;
         }
 
-        /// <summary>The element that the walk is at.</summary>
+        /// <summary>The current element.</summary>
         public readonly T Current => _items[_index];
 
-        /// <summary>Goes on to the next element; false at the end.</summary>
+        /// <summary>Advances to the next element. Returns false at the end.</summary>
         public bool MoveNext() => ++_index < _items.Length;
     }
 }
 
-/// <summary>Makes <see cref="ValueList{T}"/> values.</summary>
+/// <summary>Creates <see cref="ValueList{T}"/> values.</summary>
 public static class ValueList
 {
-    /// <summary>A list with a copy of these elements.</summary>
+    /// <summary>Creates a list from a copy of the elements.</summary>
     public static ValueList<T> Create<T>(ReadOnlySpan<T> items) => new(items.ToArray());
 
-    /// <summary>A list with a copy of these elements, in their order.</summary>
+    /// <summary>Creates a list from a sequence, keeping its order.</summary>
     public static ValueList<T> ToValueList<T>(this IEnumerable<T> items) => new([.. items]);
 }

@@ -3,8 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Ha.InformationBase.Model;
 
-/// <summary>An immutable map from names to values: sorted by name (ordinal), compared by content, walked in that
-/// order everywhere.</summary>
+/// <summary>An immutable map with string keys and value equality. Entries are sorted ordinally by key, so all nodes
+/// enumerate them in the same order.</summary>
 public readonly struct ValueMap<TValue> : IReadOnlyCollection<KeyValuePair<string, TValue>>,
     IEquatable<ValueMap<TValue>>
 {
@@ -12,36 +12,36 @@ public readonly struct ValueMap<TValue> : IReadOnlyCollection<KeyValuePair<strin
 
     private ValueMap(KeyValuePair<string, TValue>[] sorted) => _items = sorted;
 
-    /// <summary>The map without entries.</summary>
+    /// <summary>The empty map.</summary>
     public static ValueMap<TValue> Empty => default;
 
     /// <inheritdoc/>
     public int Count => _items?.Length ?? 0;
 
-    /// <summary>True for a map without entries.</summary>
+    /// <summary>True if the map has no entries.</summary>
     public bool IsEmpty => Count == 0;
 
-    /// <summary>The names, sorted.</summary>
+    /// <summary>The keys, sorted.</summary>
     public IEnumerable<string> Keys => Items.Select(item => item.Key);
 
-    /// <summary>The values, in the order of their names.</summary>
+    /// <summary>The values, in key order.</summary>
     public IEnumerable<TValue> Values => Items.Select(item => item.Value);
 
     private KeyValuePair<string, TValue>[] Items => _items ?? [];
 
-    /// <summary>The value of a name that must be there.</summary>
-    /// <exception cref="KeyNotFoundException">There is no such name.</exception>
+    /// <summary>Gets the value of an existing key.</summary>
+    /// <exception cref="KeyNotFoundException">The key is not in the map.</exception>
     public TValue this[string name] =>
         TryGetValue(name, out var value) ? value : throw new KeyNotFoundException($"no entry '{name}'");
 
-    /// <summary>A map of these entries; of two with one name, the later stays.</summary>
+    /// <summary>Creates a map from entries. If a key occurs more than once, the last value wins.</summary>
     public static ValueMap<TValue> Of(IEnumerable<KeyValuePair<string, TValue>> entries)
     {
         KeyValuePair<string, TValue>[] items = [.. entries];
         return new ValueMap<TValue>(IsSorted(items) ? items : Sorted(items));
     }
 
-    // Most of what is made into a map has its order already.
+    // Most inputs are already sorted, which avoids the cost of sorting.
     private static bool IsSorted(KeyValuePair<string, TValue>[] items)
     {
         for (var index = 1; index < items.Length; index++)
@@ -66,7 +66,7 @@ public readonly struct ValueMap<TValue> : IReadOnlyCollection<KeyValuePair<strin
         return [.. sorted];
     }
 
-    /// <summary>Finds a value by its name.</summary>
+    /// <summary>Looks up a key and returns true if it exists.</summary>
     public bool TryGetValue(string name, [MaybeNullWhen(false)] out TValue value)
     {
         var index = IndexOf(name);
@@ -74,13 +74,13 @@ public readonly struct ValueMap<TValue> : IReadOnlyCollection<KeyValuePair<strin
         return index >= 0;
     }
 
-    /// <summary>The value of a name, or the default of its type where there is none.</summary>
+    /// <summary>Returns the value of a key, or the type's default if the key is not in the map.</summary>
     public TValue? GetValueOrDefault(string name) => TryGetValue(name, out var value) ? value : default;
 
-    /// <summary>True when there is an entry of this name.</summary>
+    /// <summary>Returns true if the key is in the map.</summary>
     public bool ContainsKey(string name) => IndexOf(name) >= 0;
 
-    /// <summary>This map with one entry added or replaced.</summary>
+    /// <summary>Returns a copy of the map with an entry added or replaced.</summary>
     public ValueMap<TValue> SetItem(string name, TValue value)
     {
         var index = IndexOf(name);
@@ -95,14 +95,14 @@ public readonly struct ValueMap<TValue> : IReadOnlyCollection<KeyValuePair<strin
         return new ValueMap<TValue>([.. Items[..at], new KeyValuePair<string, TValue>(name, value), .. Items[at..]]);
     }
 
-    /// <summary>This map without the entry of this name, if there was one.</summary>
+    /// <summary>Returns the map without the given key.</summary>
     public ValueMap<TValue> Remove(string name)
     {
         var index = IndexOf(name);
         return index < 0 ? this : new ValueMap<TValue>([.. Items[..index], .. Items[(index + 1)..]]);
     }
 
-    /// <summary>Walks the entries in the order of their names.</summary>
+    /// <summary>Enumerates the entries in key order.</summary>
     public IEnumerator<KeyValuePair<string, TValue>> GetEnumerator() =>
         ((IEnumerable<KeyValuePair<string, TValue>>)Items).GetEnumerator();
 
@@ -153,10 +153,10 @@ public readonly struct ValueMap<TValue> : IReadOnlyCollection<KeyValuePair<strin
     /// <inheritdoc/>
     public override string ToString() => $"{{{string.Join(", ", Items.Select(item => $"{item.Key}={item.Value}"))}}}";
 
-    /// <summary>Compares by content.</summary>
+    /// <summary>Returns true if the maps have equal entries.</summary>
     public static bool operator ==(ValueMap<TValue> left, ValueMap<TValue> right) => left.Equals(right);
 
-    /// <summary>Compares by content.</summary>
+    /// <summary>Returns true if the maps differ in any entry.</summary>
     public static bool operator !=(ValueMap<TValue> left, ValueMap<TValue> right) => !left.Equals(right);
 
     private int IndexOf(string name)
@@ -186,10 +186,10 @@ public readonly struct ValueMap<TValue> : IReadOnlyCollection<KeyValuePair<strin
     }
 }
 
-/// <summary>Makes <see cref="ValueMap{TValue}"/> values.</summary>
+/// <summary>Creates <see cref="ValueMap{TValue}"/> values.</summary>
 public static class ValueMap
 {
-    /// <summary>A map of the elements under the names and with the values that the two functions give.</summary>
+    /// <summary>Creates a map from a sequence, using a key selector and a value selector.</summary>
     public static ValueMap<TValue> ToValueMap<T, TValue>(
         this IEnumerable<T> items, Func<T, string> name, Func<T, TValue> value) =>
         ValueMap<TValue>.Of(items.Select(item => new KeyValuePair<string, TValue>(name(item), value(item))));

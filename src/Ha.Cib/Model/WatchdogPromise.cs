@@ -3,28 +3,28 @@ using Ha.Hocon;
 
 namespace Ha.InformationBase.Model;
 
-/// <summary>What a node has promised of its watchdog: so long after a majority last heard it, it is off, or runs
-/// nothing of the cluster's. It says so itself, in an attribute that lasts as long as its program: nodes of releases
-/// that know nothing of it never say so, and nobody counts on theirs. Pure.</summary>
+/// <summary>The rules for a node's watchdog promise: within the promised time after its last quorum contact, the node
+/// has reset or runs no resources. Each node publishes its promise in a transient attribute. Nodes with older releases
+/// publish none, so the cluster never relies on their watchdogs.</summary>
 public static class WatchdogPromise
 {
-    /// <summary>Where a node says it: whole milliseconds.</summary>
+    /// <summary>The transient node attribute that holds the promise, in milliseconds.</summary>
     public const string Attribute = "#ha-watchdog";
 
-    /// <summary>The cluster option by which people ask for it.</summary>
+    /// <summary>The cluster option that enables watchdog fencing.</summary>
     public const string Option = "fencing-watchdog-timeout";
 
     private const string OldOption = "stonith-watchdog-timeout";
 
-    /// <summary>The end of a promise that no feeding may reach: a feeding that comes late, clocks that do not run
-    /// alike.</summary>
+    /// <summary>The safety margin between the latest possible reset and the end of the promise. It covers a late feed
+    /// and clock drift.</summary>
     public static readonly TimeSpan Margin = TimeSpan.FromSeconds(1);
 
-    /// <summary>By how much a promise is longer than the watchdog's own time, at least: the margin, and two rounds of
-    /// asking the others whether they hear this node.</summary>
+    /// <summary>The minimum by which a promise must exceed the watchdog's timeout: the margin plus two heartbeat
+    /// intervals.</summary>
     public static readonly TimeSpan LeastBeyond = TimeSpan.FromSeconds(3);
 
-    /// <summary>What a node has promised; null for nothing.</summary>
+    /// <summary>Returns a node's promise, or null if it has none.</summary>
     public static TimeSpan? Of(NodeState? state)
     {
         foreach (var set in state?.Attributes ?? [])
@@ -43,13 +43,13 @@ public static class WatchdogPromise
         return null;
     }
 
-    /// <summary>A promise as the attribute has it.</summary>
+    /// <summary>Formats a promise as the attribute's value.</summary>
     public static string Text(TimeSpan promise) =>
         ((long)promise.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>What the option says.</summary>
-    /// <returns>Null for 0, which is the default: a watchdog frees nothing. Negative for twice each watchdog's own
-    /// time.</returns>
+    /// <summary>Returns the value of fencing-watchdog-timeout.</summary>
+    /// <returns>Null for the default, 0, which disables watchdog fencing. A negative value means twice each watchdog's
+    /// own timeout.</returns>
     public static TimeSpan? Asked(Configuration configuration)
     {
         var text = (configuration.Property(Option) ?? configuration.Property(OldOption) ?? "0").Trim();
@@ -57,7 +57,7 @@ public static class WatchdogPromise
             : HoconUnits.TryDuration(text, "s", out var time).Length == 0 && time > TimeSpan.Zero ? time : null;
     }
 
-    /// <summary>True where watchdogs can make lost nodes harmless under a configuration.</summary>
+    /// <summary>Returns true if watchdog fencing is enabled and usable with this configuration.</summary>
     public static bool Counts(Configuration configuration)
     {
         var votes = configuration.Nodes.Where(node => node.Kind == NodeKind.Member).Select(node => node.Votes).ToList();
@@ -65,10 +65,10 @@ public static class WatchdogPromise
             && (votes.Count == 0 || OutlivesOne(votes));
     }
 
-    /// <summary>What a node with a watchdog shall promise.</summary>
-    /// <param name="cib">What the cluster wants.</param>
-    /// <param name="watchdog">The watchdog's own time.</param>
-    /// <param name="why">Why it shall promise nothing, though the option asks for it; empty otherwise.</param>
+    /// <summary>Returns the promise that a node with a watchdog should make, or null for none.</summary>
+    /// <param name="cib">The committed state.</param>
+    /// <param name="watchdog">The timeout of the node's watchdog.</param>
+    /// <param name="why">The reason why no promise is possible although the option is set; otherwise empty.</param>
     public static TimeSpan? Wanted(Cib cib, TimeSpan watchdog, out string why)
     {
         why = "";
@@ -85,13 +85,14 @@ public static class WatchdogPromise
         return why.Length == 0 ? time : null;
     }
 
-    /// <summary>Why nobody can promise anything under a configuration; null where they can.</summary>
+    /// <summary>Returns the reason why the no-quorum-policy rules out watchdog fencing, or null if it does
+    /// not.</summary>
     public static string? WhyNot(Configuration configuration) =>
         configuration.Property("no-quorum-policy") is { } policy and ("freeze" or "ignore" or "demote")
             ? $"with no-quorum-policy = {policy} a host that has lost the others goes on" : null;
 
-    /// <summary>True where the loss of any one voter leaves a majority: otherwise each loss would be everybody's.
-    /// </summary>
+    /// <summary>Returns true if a majority remains after the loss of any one voter. Otherwise a single failure would
+    /// make all nodes reset.</summary>
     public static bool OutlivesOne(IReadOnlyCollection<int> votes) =>
         votes.Count > 0 && votes.Sum() - votes.Max() > votes.Sum() / 2;
 

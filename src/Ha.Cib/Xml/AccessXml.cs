@@ -3,14 +3,15 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>Pacemaker's access rules as roles of ours, as far as they fit: whoever may write everything is an admin,
-/// whoever may read everything looks. Anything finer is said, and gives nothing that was not given there. Source:
-/// Pacemaker Explained, access control lists.</summary>
+/// <summary>Maps Pacemaker's ACLs to the access roles of this cluster manager. A user or group that may write the whole
+/// CIB becomes an admin, and one that may read the whole CIB becomes a viewer. Finer-grained ACLs produce a warning
+/// instead of a role. See Pacemaker Explained, "Access Control Lists".</summary>
 internal static class AccessXml
 {
     private static readonly string[] s_wholePaths = ["/", "//*", "/cib", "//cib", "/cib/*", "//cib/*"];
 
-    /// <summary>The options that say who may do what; empty where the rules were not in force.</summary>
+    /// <summary>Returns the equivalent access-admins and access-viewers options; empty if enable-acl was not
+    /// true.</summary>
     public static IEnumerable<NameValue> Read(CibScope scope, CibElement acls, string? enabled)
     {
         if (HoconUnits.Boolean(enabled ?? "no") != true)
@@ -40,7 +41,7 @@ internal static class AccessXml
             }
         }
 
-        // With nobody named, all of haclient might do everything.
+        // Fall back to root as the admin: if no access option names a user, every member of haclient has full access.
         return
         [
             new NameValue("access-admins", admins.Count == 0 ? "root" : string.Join(", ", admins), acls.Origin),

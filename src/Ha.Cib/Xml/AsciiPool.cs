@@ -4,8 +4,8 @@ using System.Text;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>Texts by their bytes. The values of a status repeat (node names, digests, agents): one copy of each is
-/// enough, and most need not even be made. Bounded: a new text takes the place of another one.</summary>
+/// <summary>A bounded string interning cache, keyed by ASCII bytes. Values in the CIB status repeat often (node names,
+/// digests, agents), so most need no new allocation. On a hash collision the new string replaces the old one.</summary>
 internal sealed class AsciiPool
 {
     private const int FirstSlots = 1024;
@@ -17,7 +17,8 @@ internal sealed class AsciiPool
     private int _shift = ShiftFor(FirstSlots);
     private int _made;
 
-    /// <param name="known">Texts to begin with.</param>
+    /// <summary>Creates a pool.</summary>
+    /// <param name="known">The strings to preload.</param>
     public AsciiPool(ReadOnlySpan<string> known)
     {
         foreach (var text in known)
@@ -26,7 +27,7 @@ internal sealed class AsciiPool
         }
     }
 
-    /// <summary>The text of these bytes, which are ASCII.</summary>
+    /// <summary>Returns the string for the given ASCII bytes, reusing a pooled instance if possible.</summary>
     public string Of(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length is 0 or > MaxPooledBytes)
@@ -68,7 +69,7 @@ internal sealed class AsciiPool
 
     private static int ShiftFor(int slots) => 64 - BitOperations.Log2((uint)slots);
 
-    // Spreads, and protects nothing: who makes texts collide makes them be copied.
+    // A fast hash that is not collision-resistant. Deliberate collisions only cause extra string allocations.
     private int SlotOf(ReadOnlySpan<byte> bytes)
     {
         var hash = (ulong)bytes.Length * Multiplier;

@@ -2,10 +2,11 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>Blocks of names and values: cluster options, meta and instance attributes, utilization.</summary>
+/// <summary>Reads and writes attribute sets (nvpair blocks) in CIB XML: cluster options, meta attributes, instance
+/// attributes and utilization.</summary>
 internal static class AttributeSetXml
 {
-    /// <summary>The blocks of this name in an element, in document order.</summary>
+    /// <summary>Reads the attribute sets with the given element name, in document order.</summary>
     public static ValueList<AttributeSet> Read(CibScope scope, CibElement? parent, string name)
     {
         if (parent is null || parent.Child(name) is null)
@@ -46,7 +47,7 @@ internal static class AttributeSetXml
         };
     }
 
-    // Of several rules one is enough.
+    // A set with several rules applies if any of them matches.
     private static Rule AnyOf(List<Rule> rules, Origin origin) =>
         new() { IsOr = true, Expressions = rules.ToValueList<RuleExpression>(), Origin = origin };
 
@@ -65,7 +66,7 @@ internal static class AttributeSetXml
                 case "rule":
                     break;
                 case "attributes":
-                    // Very old files have one more element around the pairs.
+                    // Very old CIBs wrap the nvpairs in an attributes element.
                     AddContent(scope, child, values, rules);
                     break;
                 default:
@@ -75,7 +76,7 @@ internal static class AttributeSetXml
         }
     }
 
-    // A reference may give the value another name.
+    // An nvpair with an id-ref may override the name of the pair that it refers to.
     private static void AddPair(CibScope scope, CibElement written, List<NameValue> values)
     {
         if (scope.Resolve(written) is not { } pair)
@@ -93,11 +94,11 @@ internal static class AttributeSetXml
         values.Add(new NameValue(name, pair["value"], written.Origin));
     }
 
-    /// <summary>Writes blocks as elements of this name.</summary>
-    /// <param name="output">Where to.</param>
-    /// <param name="name">Name of the elements.</param>
-    /// <param name="owner">Begins the ids of blocks that have none.</param>
-    /// <param name="sets">The blocks.</param>
+    /// <summary>Writes attribute sets as XML elements.</summary>
+    /// <param name="output">The XML writer.</param>
+    /// <param name="name">The element name.</param>
+    /// <param name="owner">The prefix of the IDs generated for sets without one.</param>
+    /// <param name="sets">The sets to write.</param>
     public static void Write(CibOutput output, string name, string owner, ValueList<AttributeSet> sets)
     {
         foreach (var set in sets)

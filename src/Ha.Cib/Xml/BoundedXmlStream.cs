@@ -4,9 +4,9 @@ using System.Xml;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>Bytes of an XML text on their way to its reader, which would take a start tag of any size before anyone
-/// could object: too long tags and too many attributes are refused here, as soon as they come by. UTF-8 and what agrees
-/// with it in ASCII.</summary>
+/// <summary>A pass-through stream that throws an <see cref="XmlException"/> as soon as a start tag is too long or has
+/// too many attributes. XmlReader would otherwise buffer a start tag of any size. Supports only UTF-8 and other
+/// ASCII-compatible encodings.</summary>
 internal sealed class BoundedXmlStream(Stream inner, int maxTagBytes, int maxAttributes) : Stream
 {
     private static readonly SearchValues<byte> s_inTag = SearchValues.Create(">\"'=\n\0"u8);
@@ -63,7 +63,7 @@ internal sealed class BoundedXmlStream(Stream inner, int maxTagBytes, int maxAtt
 
     public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
-    // Compiled at its best from the first call: every byte of a file comes by here.
+    // Every byte of the file passes through here, so compile it fully optimized from the first call.
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private void Scan(ReadOnlySpan<byte> bytes)
     {
@@ -145,7 +145,8 @@ internal sealed class BoundedXmlStream(Stream inner, int maxTagBytes, int maxAtt
         return State.Tag;
     }
 
-    // A comment begins with two dashes; other declarations end at the first >, for they are refused anyway.
+    // Two dashes start a comment. Other declarations are treated as ending at the first >; that is imprecise for a DTD,
+    // but DTDs are rejected anyway.
     private State InDeclaration(byte next)
     {
         _dashes = next == '-' ? _dashes + 1 : 0;

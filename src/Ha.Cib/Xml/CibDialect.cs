@@ -2,30 +2,30 @@ using Ha.InformationBase.ConfigFile;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>Which Pacemaker shall read what is written.</summary>
+/// <summary>The Pacemaker version that the written CIB XML targets.</summary>
 public enum CibDialect
 {
-    /// <summary>Names as they are; schema 3.10.</summary>
+    /// <summary>Names are written unchanged, with schema 3.10.</summary>
     AsWritten,
 
-    /// <summary>Pacemaker 2.1: options and roles under the names that it knows, schema 3.9, a feature set that it
+    /// <summary>Pacemaker 2.1: its names for options and roles, schema 3.9, and a feature set that it
     /// accepts.</summary>
     Pacemaker21,
 }
 
-/// <summary>The Pacemaker for which agents take us. Its version, the feature set and the form of what they read must be
-/// of one and the same: agents ask for the one and rely on the others.</summary>
+/// <summary>The Pacemaker version that is reported to resource agents. The version, the feature set and the output
+/// formats must all match one release, because agents check one and rely on the others.</summary>
 public static class PacemakerLikeness
 {
-    /// <summary>What its programs say of themselves.</summary>
+    /// <summary>The version that the emulated Pacemaker tools report.</summary>
     public const string Version = "2.1.5";
 
-    /// <summary>What agents are told, and what stands in the CIB that they read.</summary>
+    /// <summary>The CRM feature set that is passed to agents and written into the CIB that they read.</summary>
     public const string FeatureSet = "3.16.1";
 }
 
-/// <summary>Names that changed between Pacemaker 2.1 and 3.0. Source: Pacemaker's list of cluster options, 3.0.2.
-/// </summary>
+/// <summary>Translates cluster option names between Pacemaker versions. Based on the list of cluster options of
+/// Pacemaker 3.0.2.</summary>
 internal static class OptionNames
 {
     private static readonly (string New, string Old)[] s_options =
@@ -40,7 +40,7 @@ internal static class OptionNames
         ("cancel-removed-actions", "stop-orphan-actions"),
     ];
 
-    // Names of Pacemaker 1.1, which 3.0 does not know any more.
+    // Pacemaker 1.1 names that 3.0 does not accept.
     private static readonly (string New, string Old)[] s_ancient =
     [
         ("transition-delay", "crmd-transition-delay"),
@@ -49,12 +49,12 @@ internal static class OptionNames
         ("cluster-delay", "transition-idle-timeout"),
     ];
 
-    /// <summary>The name of a cluster option in Pacemaker 2.1.</summary>
+    /// <summary>Returns the Pacemaker 2.1 name of a cluster option.</summary>
     public static string Old(string option) =>
         Array.Find(s_options, pair => pair.New == option) is { Old: not null } found ? found.Old : option;
 
-    /// <summary>The name of a cluster option in Pacemaker 3.0, whatever version the given one is from; in 1.0 there
-    /// were underscores instead of dashes.</summary>
+    /// <summary>Returns the Pacemaker 3.0 name of a cluster option from any version, including 1.0, which used
+    /// underscores instead of dashes.</summary>
     public static string New(string option)
     {
         var dashed = option.Replace('_', '-');
@@ -64,7 +64,7 @@ internal static class OptionNames
             : option;
     }
 
-    /// <summary>The value of a cluster option in Pacemaker 2.1.</summary>
+    /// <summary>Returns the Pacemaker 2.1 spelling of a cluster option's value.</summary>
     public static string? OldValue(string option, string? value) =>
         option == "no-quorum-policy" && value == "fence" ? "suicide" : value;
 }

@@ -2,36 +2,38 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>An element of a CIB as it was written: name, attributes and children in document order.</summary>
+/// <summary>A parsed element of CIB XML: its name, attributes and children in document order.</summary>
 internal sealed class CibElement(string name, Origin origin)
 {
     private static readonly List<CibElement> s_none = [];
 
     private List<CibElement>? _children;
 
-    /// <summary>Its name, with the prefix where it has one.</summary>
+    /// <summary>The element name, including any namespace prefix.</summary>
     public string Name { get; } = name;
 
-    /// <summary>Where it begins, with its id.</summary>
+    /// <summary>The source position of the start tag, and the element's ID.</summary>
     public Origin Origin { get; } = origin;
 
-    /// <summary>Names and values, in document order.</summary>
+    /// <summary>The attributes, in document order.</summary>
     public KeyValuePair<string, string>[] Attributes { get; init; } = [];
 
-    /// <summary>The whole of a history, where it was read at once: there are no attributes and no children then.
-    /// </summary>
+    /// <summary>The resource history, if this element was parsed directly into one. The element then has no attributes
+    /// or children.</summary>
     public ResourceHistory? History { get; init; }
 
-    /// <summary>The same of an entry of a history.</summary>
+    /// <summary>The history entry, if this element was parsed directly into one. The element then has no attributes or
+    /// children.</summary>
     public HistoryEntry? Entry { get; init; }
 
-    /// <summary>The elements in it, in document order. Read it alone: <see cref="Add"/> adds.</summary>
+    /// <summary>The child elements, in document order. Do not modify the list, which may be shared; use
+    /// <see cref="Add"/>.</summary>
     public List<CibElement> Children => _children ?? s_none;
 
-    /// <summary>Its id; empty for none.</summary>
+    /// <summary>The id attribute; empty if there is none.</summary>
     public string Id => this["id"] ?? "";
 
-    /// <summary>Value of an attribute; null for none.</summary>
+    /// <summary>Returns the value of an attribute; null if it is missing.</summary>
     public string? this[string attribute]
     {
         get
@@ -48,16 +50,16 @@ internal sealed class CibElement(string name, Origin origin)
         }
     }
 
-    /// <summary>Adds an element behind those that are in it.</summary>
+    /// <summary>Appends a child element.</summary>
     public void Add(CibElement child) => (_children ??= []).Add(child);
 
-    /// <summary>The first child of this name; null for none.</summary>
+    /// <summary>Returns the first child with the given name; null if there is none.</summary>
     public CibElement? Child(string name) => Children.Find(child => child.Name == name);
 
-    /// <summary>The children of this name.</summary>
+    /// <summary>Returns all children with the given name.</summary>
     public IEnumerable<CibElement> All(string name) => Children.Where(child => child.Name == name);
 
-    /// <summary>The attributes that are not among these.</summary>
+    /// <summary>Returns all attributes except the given ones.</summary>
     public ValueMap<string> AttributesBut(params ReadOnlySpan<string> names)
     {
         var others = new List<KeyValuePair<string, string>>();
@@ -72,6 +74,6 @@ internal sealed class CibElement(string name, Origin origin)
         return ValueMap<string>.Of(others);
     }
 
-    /// <summary>Name and id, for messages.</summary>
+    /// <summary>Returns the element's name and ID, for messages.</summary>
     public override string ToString() => Id.Length > 0 ? $"<{Name} id=\"{Id}\">" : $"<{Name}>";
 }

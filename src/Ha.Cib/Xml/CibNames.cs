@@ -1,7 +1,7 @@
 namespace Ha.InformationBase.Xml;
 
-/// <summary>Names of elements and attributes that fill a CIB: read as these very texts, they are found among an
-/// element's attributes by a look at the reference.</summary>
+/// <summary>The most frequent element and attribute names in a CIB. The parser returns these exact string instances, so
+/// attribute lookups usually succeed by reference comparison.</summary>
 internal static class CibNames
 {
     public static string[] All { get; } =

@@ -5,13 +5,13 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>A CIB's XML while it is written: elements with their attributes, and ids that are used once.</summary>
+/// <summary>A fluent writer for CIB XML that keeps element IDs valid and unique.</summary>
 internal sealed class CibOutput : IDisposable
 {
     private readonly XmlWriter _writer;
     private readonly HashSet<string> _ids = new(StringComparer.Ordinal);
 
-    /// <summary>Writes to a text.</summary>
+    /// <summary>Creates a writer that appends to <paramref name="text"/>.</summary>
     public CibOutput(StringBuilder text, CibDialect dialect)
     {
         Dialect = dialect;
@@ -24,27 +24,27 @@ internal sealed class CibOutput : IDisposable
         });
     }
 
-    /// <summary>Which names the reader knows.</summary>
+    /// <summary>The Pacemaker version that the output targets.</summary>
     public CibDialect Dialect { get; }
 
     /// <inheritdoc/>
     public void Dispose() => _writer.Dispose();
 
-    /// <summary>Begins an element; <see cref="Close"/> ends it.</summary>
+    /// <summary>Starts an element, which <see cref="Close"/> ends.</summary>
     public CibOutput Open(string name)
     {
         _writer.WriteStartElement(name);
         return this;
     }
 
-    /// <summary>Begins an element with an id of its own: the wanted one, or, where that is taken or no id, one like it.
-    /// </summary>
+    /// <summary>Starts an element with a unique ID: <paramref name="wanted"/>, or a variant of it if that is taken or
+    /// not a valid XML ID.</summary>
     public CibOutput Open(string name, string wanted) => Open(name).Text("id", UniqueId(wanted));
 
-    /// <summary>Ends the element that was begun last.</summary>
+    /// <summary>Ends the innermost open element.</summary>
     public void Close() => _writer.WriteEndElement();
 
-    /// <summary>An attribute; none for null.</summary>
+    /// <summary>Writes an attribute, unless the value is null.</summary>
     public CibOutput Text(string name, string? value)
     {
         if (value is not null)
@@ -55,8 +55,8 @@ internal sealed class CibOutput : IDisposable
         return this;
     }
 
-    /// <summary>A role, under the name that whoever wrote it for Pacemaker 2.1 used: DRBD's handler compares texts.
-    /// </summary>
+    /// <summary>Writes a role attribute. The Pacemaker 2.1 dialect uses Master and Slave, because DRBD's handler
+    /// compares these exact strings.</summary>
     public CibOutput Role(string name, string? value) => Text(name, (Dialect, value) switch
     {
         (CibDialect.Pacemaker21, "Promoted") => "Master",
@@ -64,20 +64,19 @@ internal sealed class CibOutput : IDisposable
         _ => value,
     });
 
-    /// <summary>An attribute; none for an empty value.</summary>
+    /// <summary>Writes an attribute, unless the value is empty.</summary>
     public CibOutput Filled(string name, string value) => Text(name, value.Length == 0 ? null : value);
 
-    /// <summary>A truth value; none for null.</summary>
+    /// <summary>Writes a boolean attribute, unless the value is null.</summary>
     public CibOutput Flag(string name, bool? value) =>
         Text(name, value is null ? null : value.Value ? "true" : "false");
 
-    /// <summary>A number.</summary>
     public CibOutput Number(string name, long value) => Text(name, value.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>A number; none for zero.</summary>
+    /// <summary>Writes a numeric attribute, unless the value is zero.</summary>
     public CibOutput Positive(string name, long value) => value == 0 ? this : Number(name, value);
 
-    /// <summary>Attributes from a map, but not those named.</summary>
+    /// <summary>Writes all attributes in the map, except the excluded ones and those with invalid XML names.</summary>
     public CibOutput All(ValueMap<string> attributes, params ReadOnlySpan<string> but)
     {
         foreach (var (name, value) in attributes)
@@ -91,7 +90,8 @@ internal sealed class CibOutput : IDisposable
         return this;
     }
 
-    /// <summary>A length of time: whole seconds, or milliseconds.</summary>
+    /// <summary>Formats a duration in seconds if it is a whole number of seconds, and otherwise in
+    /// milliseconds.</summary>
     public static string Show(TimeSpan length) => length == TimeSpan.Zero ? "0s"
         : length.Ticks % TimeSpan.TicksPerSecond == 0
             ? $"{(long)length.TotalSeconds}s"
@@ -109,7 +109,7 @@ internal sealed class CibOutput : IDisposable
         return id;
     }
 
-    // An id must begin with a letter and go on with letters, digits, dots and dashes.
+    // An XML ID must be a valid NCName. Invalid characters become dashes, and an invalid start gets the prefix "id-".
     private static string Cleaned(string wanted)
     {
         var text = new StringBuilder(wanted);
@@ -127,7 +127,7 @@ internal sealed class CibOutput : IDisposable
     private static bool IsName(string name) =>
         name.Length > 0 && XmlConvert.IsStartNCNameChar(name[0]) && name.All(XmlConvert.IsNCNameChar);
 
-    // XML has no control characters, not even written as numbers.
+    // Replaces control characters with "?". XML does not allow them, even as character references.
     private static string Printable(string value)
     {
         for (var index = 0; index < value.Length; index++)

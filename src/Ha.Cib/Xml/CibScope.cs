@@ -4,20 +4,20 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>What the readers of a CIB's parts share: the diagnostics, references by id, and values in their forms.
-/// </summary>
+/// <summary>The state shared by the CIB XML readers: the diagnostics, the index for id-ref lookups, and typed attribute
+/// parsing.</summary>
 internal sealed class CibScope(DiagnosticList diagnostics)
 {
-    // A reference to a reference is allowed; more are a loop.
+    // An id-ref may point to another id-ref. A longer chain than this is treated as a cycle.
     private const int MaxReferenceHops = 8;
 
     private readonly Dictionary<string, CibElement> _byId = new(StringComparer.Ordinal);
     private readonly Dictionary<(string, string?, string), AgentName> _agents = [];
 
-    /// <summary>The diagnostics.</summary>
     public DiagnosticList Diagnostics { get; } = diagnostics;
 
-    /// <summary>Remembers the ids of an element and of what is in it, for references to them.</summary>
+    /// <summary>Indexes an element and its descendants by ID for id-ref lookups, and reports empty and duplicate
+    /// IDs.</summary>
     public void Index(CibElement element)
     {
         if (element["id"] is { } id && element.Name is not ("resource_ref" or "obj_ref" or "node"))
@@ -38,7 +38,8 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         }
     }
 
-    /// <summary>An agent of a history: one value for all that have it.</summary>
+    /// <summary>Returns a cached agent name, so that all history entries with the same agent share one
+    /// instance.</summary>
     public AgentName Agent(string kind, string? provider, string type)
     {
         if (!_agents.TryGetValue((kind, provider, type), out var agent))
@@ -49,7 +50,8 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         return agent;
     }
 
-    /// <summary>The element itself, or the one that its id-ref names; null where there is none.</summary>
+    /// <summary>Follows id-ref links and returns the target, or the element itself if it has no id-ref. Returns null,
+    /// with a diagnostic, for a broken or cyclic reference.</summary>
     public CibElement? Resolve(CibElement element)
     {
         var target = element;
@@ -81,7 +83,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
     public void Warning(string code, CibElement element, string message, string fix = "") =>
         Diagnostics.Warning(code, PlaceOf(element), $"{element}: {message}", fix);
 
-    /// <summary>An attribute that must be there; empty, with an error, where it is not.</summary>
+    /// <summary>Returns a required attribute. Adds an error and returns an empty string if it is missing.</summary>
     public string Required(CibElement element, string attribute)
     {
         if (element[attribute] is { Length: > 0 } value)
@@ -93,7 +95,8 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         return "";
     }
 
-    /// <summary>Says which attributes are not known here; what an element may have follows the others' names.</summary>
+    /// <summary>Warns about every attribute that is not in <paramref name="known"/>. The attributes id, id-ref and
+    /// description are always allowed.</summary>
     public void Expect(CibElement element, params ReadOnlySpan<string> known)
     {
         foreach (var (name, _) in element.Attributes)
@@ -105,7 +108,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         }
     }
 
-    /// <summary>Says which children are not known here.</summary>
+    /// <summary>Warns about every child element that is not in <paramref name="known"/>.</summary>
     public void ExpectChildren(CibElement element, params ReadOnlySpan<string> known)
     {
         foreach (var child in element.Children)
@@ -117,7 +120,8 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         }
     }
 
-    /// <summary>A truth value; null where it is not there, or, with a warning, where it is none.</summary>
+    /// <summary>Reads a boolean attribute. Returns null if it is missing or invalid, with a warning if
+    /// invalid.</summary>
     public bool? Truth(CibElement element, string attribute)
     {
         var text = element[attribute];
@@ -130,7 +134,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         return value;
     }
 
-    /// <summary>A score; zero where it is not there, or, with a warning, where it is none.</summary>
+    /// <summary>Reads a score attribute. Returns zero if it is missing or invalid, with a warning if invalid.</summary>
     public Score ScoreOf(CibElement element, string attribute)
     {
         var text = element[attribute];
@@ -144,14 +148,15 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         return Score.Zero;
     }
 
-    /// <summary>A score as written; with a warning where it is none.</summary>
+    /// <summary>Returns a score attribute as written, with a warning if it is invalid.</summary>
     public string? ScoreText(CibElement element, string attribute)
     {
         _ = ScoreOf(element, attribute);
         return element[attribute];
     }
 
-    /// <summary>A whole number; null where it is not there, or, with a warning, where it is none.</summary>
+    /// <summary>Reads an integer attribute. Returns null if it is missing or invalid, with a warning if
+    /// invalid.</summary>
     public long? Number(CibElement element, string attribute)
     {
         var text = element[attribute];
@@ -170,7 +175,8 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         return null;
     }
 
-    /// <summary>A length of time; zero where it is not there, or, with a warning, where it is none.</summary>
+    /// <summary>Reads a duration attribute. Returns zero if it is missing or invalid, with a warning if
+    /// invalid.</summary>
     public TimeSpan Interval(CibElement element, string attribute)
     {
         var text = element[attribute];
@@ -183,7 +189,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         return text is not null && IntervalText.TryParse(text, out var length) ? length : TimeSpan.Zero;
     }
 
-    /// <summary>Pacemaker's truth values, in any case; null for anything else.</summary>
+    /// <summary>Parses a boolean as Pacemaker does, ignoring case; null if the text is not a boolean.</summary>
     public static bool? TruthOf(string text) => text.ToLowerInvariant() switch
     {
         "true" or "yes" or "on" or "y" or "1" => true,

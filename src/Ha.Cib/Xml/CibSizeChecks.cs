@@ -3,31 +3,34 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>A short text can ask for an endless plan: what grows with the product of two numbers is bounded. Each bound
-/// is far from any cluster that runs.</summary>
+/// <summary>Limits the size of a CIB, and especially the quantities that grow quadratically, so that a small file
+/// cannot keep the scheduler busy indefinitely. All limits are far above the size of real clusters.</summary>
 internal static class CibSizeChecks
 {
-    /// <summary>Elements of a configuration: many times what 2,000 resources need.</summary>
+    /// <summary>The maximum number of XML elements in a configuration; many times what 2,000 resources need.</summary>
     public const int MaxElements = 220_000;
 
     private const int MaxMembers = 1_000;
 
-    // Nodes times resources, each of which may have to be looked for on each node.
+    // The limit for nodes times resources, since each resource may need a probe on each node.
     private const long MaxPlaces = 250_000;
 
-    // Members of sets that are each related to each of the next set.
+    // The limit for member pairs between consecutive resource sets, where each member is related to each member of the
+    // next set.
     private const long MaxPairs = 100_000;
 
-    // Patterns of locations times resources.
+    // The limit for location constraints with rsc-pattern times resources.
     private const long MaxMatches = 1_000_000;
 
-    /// <returns>False, with an error, when it is too much.</returns>
+    /// <summary>Checks all size limits.</summary>
+    /// <returns>False, after adding an error, if a limit is exceeded.</returns>
     public static bool AreWithin(
         Configuration configuration, List<Resource> resources, DiagnosticList diagnostics) =>
         AreResourcesWithin(configuration, resources, diagnostics)
         && AreConstraintsWithin(configuration, resources.Count, diagnostics);
 
-    /// <summary>Says that a configuration has too many elements; the rest of it need not be read for that.</summary>
+    /// <summary>Reports that the configuration has too many elements. The parser calls this at the first excess
+    /// element, without reading the rest.</summary>
     public static void RefuseMore(CibElement element, DiagnosticList diagnostics) => Refuse(
         diagnostics, element.Origin, element.ToString()!,
         $"with it there are more than {MaxElements} elements in the configuration",
@@ -88,7 +91,7 @@ internal static class CibSizeChecks
         return true;
     }
 
-    // Of members that follow each other only the ends are related to other sets.
+    // In a sequential set, only the first or last member is related to the neighboring set.
     private static long WidthOf(ResourceSet set) => set.Sequential == false ? set.Members.Count : 1;
 
     private static string Named(Resource resource) =>

@@ -4,11 +4,12 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>What does not fit together in an imported configuration. Pacemaker goes on without what refers to nothing;
-/// so do we, with a warning.</summary>
+/// <summary>Checks the consistency of a configuration read from CIB XML. As in Pacemaker, constraints and fencing
+/// levels with dangling references are ignored, here with a warning.</summary>
 internal static class CibXmlChecks
 {
-    /// <returns>False when nothing can be planned of it in time.</returns>
+    /// <summary>Runs all checks.</summary>
+    /// <returns>False if the configuration is too large to schedule in reasonable time.</returns>
     public static bool Check(Configuration configuration, DiagnosticList diagnostics)
     {
         var resources = configuration.Resources.SelectMany(ResourceTree.Of).ToList();

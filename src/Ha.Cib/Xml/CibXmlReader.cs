@@ -5,23 +5,24 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>Pacemaker's CIB as XML, schemas 1.0 to 3.10 and "none", read into our values. Names are kept as written,
-/// old or new; references by id are followed. Source: Pacemaker Explained, and the schemas of Pacemaker 3.0.</summary>
-/// <remarks>The configuration is read whole, since references may lead forward; the status, which is the bulk of a
-/// file, node by node.</remarks>
+/// <summary>Reads Pacemaker's CIB XML (schemas 1.0 to 3.10, and "none") into the CIB model. Legacy and modern names are
+/// kept as written, and id-ref links are resolved. Based on Pacemaker Explained and the Pacemaker 3.0
+/// schemas.</summary>
+/// <remarks>The configuration section is loaded whole, because references may point forward. The status section, which
+/// is most of a file, is processed one node at a time.</remarks>
 public static class CibXmlReader
 {
-    // A message may quote the text, which may be long.
+    // A parser message may quote the input, which can be very long.
     private const int MaxMessageCharacters = 256;
 
     private static readonly Version s_newestSchema = new(4, 0);
 
-    /// <summary>Reads a CIB that anybody may have written.</summary>
-    /// <param name="stream">The text; bounded, and never more than its own bytes are read.</param>
-    /// <param name="file">What to call it in messages and origins.</param>
-    /// <param name="diagnostics">Takes errors, and warnings about what is ignored.</param>
-    /// <returns>Null when the text is not well-formed, not a CIB, or out of bounds. With errors that leave a meaning,
-    /// what could be read.</returns>
+    /// <summary>Reads a CIB from untrusted input.</summary>
+    /// <param name="stream">The XML. Its size is limited, and external entities are never loaded.</param>
+    /// <param name="file">The file name to use in messages and source positions.</param>
+    /// <param name="diagnostics">Receives errors, and warnings about ignored content.</param>
+    /// <returns>Null if the input is not well-formed, is not a CIB, or exceeds a limit. After recoverable errors, the
+    /// parts that could be read.</returns>
     public static Cib? Read(Stream stream, string file, DiagnosticList diagnostics)
     {
         if (stream.CanSeek && stream.Length == stream.Position)
@@ -46,7 +47,8 @@ public static class CibXmlReader
         return ReadAsAny(stream, file, diagnostics);
     }
 
-    // UTF-16 with its mark, as Windows saves it, is read again as UTF-8; its declaration speaks of the old form.
+    // Converts UTF-16 with a byte order mark, as saved by Windows, to UTF-8. The XML declaration is blanked out because
+    // it names the original encoding. Returns null for other input.
     private static MemoryStream? OfUtf16(Stream stream)
     {
         var start = stream.Position;
@@ -66,7 +68,7 @@ public static class CibXmlReader
         return new MemoryStream(System.Text.Encoding.UTF8.GetBytes(new string(' ', end) + text[end..]));
     }
 
-    /// <summary>Reads it by the general reader alone: what the faster one must agree with.</summary>
+    /// <summary>Reads the CIB with the general XML parser only. The fast parser must give the same result.</summary>
     internal static Cib? ReadAsAny(Stream stream, string file, DiagnosticList diagnostics)
     {
         try
@@ -82,7 +84,8 @@ public static class CibXmlReader
         }
     }
 
-    // Nearly every CIB is plain. What is not, is read again by the reader that knows everything.
+    // Tries the fast parser, which handles almost every CIB. On false, the caller parses the input again with the
+    // general parser.
     private static bool TryPlain(Stream stream, string file, DiagnosticList diagnostics, out Cib? cib)
     {
         var found = new DiagnosticList();
@@ -119,14 +122,14 @@ public static class CibXmlReader
         return CibXmlChecks.Check(cib.Configuration, diagnostics) ? cib : null;
     }
 
-    /// <summary>Reads a CIB from a text.</summary>
+    /// <summary>Reads a CIB from a string.</summary>
     public static Cib? Read(string text, string file, DiagnosticList diagnostics)
     {
         using var stream = new MemoryStream(System.Text.Encoding.UTF8.GetBytes(text));
         return Read(stream, file, diagnostics);
     }
 
-    // A newer schema may say things that we do not know: what we do know of it is used.
+    // An unknown schema is only a warning: the known parts of the document are still read.
     private static void CheckSchema(CibElement root, DiagnosticList diagnostics)
     {
         var schema = root["validate-with"] ?? "none";
@@ -140,7 +143,7 @@ public static class CibXmlReader
         }
     }
 
-    // Null, with an error, when the configuration is too large.
+    // Returns null, after adding an error, if the configuration is too large.
     private static Cib? ReadContent(CibXmlSource source, CibElement root, CibScope scope)
     {
         var configuration = Configuration.Empty;
@@ -206,7 +209,7 @@ public static class CibXmlReader
         return configuration with { ClusterName = configuration.Property("cluster-name") ?? "" };
     }
 
-    // The root says what holds for the whole.
+    // The cluster-wide status (quorum and DC) is stored in attributes of the root element.
     private static Status StatusOf(CibScope scope, CibElement root) => new()
     {
         HasQuorum = scope.Truth(root, "have-quorum"),
@@ -249,7 +252,7 @@ public static class CibXmlReader
         return status with { Nodes = states.ToValueList(), Tickets = tickets.ToValueList() };
     }
 
-    // The framework's words end with the position, which the diagnostic has already.
+    // Strips the position from the end of the XmlException message, because the diagnostic already has it.
     private static string MessageOf(XmlException e)
     {
         var message = e.Message;

@@ -1,38 +1,38 @@
 namespace Ha.InformationBase.Xml;
 
-/// <summary>Elements of an XML text that anyone may have written, one after the other and within bounds: no document
-/// type, no entities but the five of XML, nothing fetched from anywhere.</summary>
+/// <summary>A pull parser over the elements of untrusted XML, with size limits. It accepts no DTD and no entities
+/// except the five predefined ones, and never loads external resources.</summary>
 internal abstract class CibXmlSource
 {
-    /// <summary>Characters of one file: twice what 32 nodes with 2,000 resources need.</summary>
+    /// <summary>The maximum number of characters in a file; twice what 32 nodes with 2,000 resources need.</summary>
     public const int MaxCharacters = 96 * 1024 * 1024;
 
-    /// <summary>Nesting of elements; a CIB needs 12.</summary>
+    /// <summary>The maximum nesting depth of elements. A CIB needs 12.</summary>
     public const int MaxDepth = 64;
 
-    /// <summary>Elements of one file.</summary>
+    /// <summary>The maximum number of elements in a file.</summary>
     public const int MaxElements = 2_000_000;
 
-    /// <summary>Attributes of one element.</summary>
+    /// <summary>The maximum number of attributes of an element.</summary>
     public const int MaxAttributes = 256;
 
-    /// <summary>Bytes of one start tag, and so of any value in it.</summary>
+    /// <summary>The maximum size of a start tag in bytes, which also limits attribute values.</summary>
     public const int MaxTagBytes = 1024 * 1024;
 
-    /// <summary>True when the element that was opened last has nothing in it: nothing is left to close.</summary>
+    /// <summary>True if the most recently opened element is self-closing, so that no end tag follows.</summary>
     public bool IsEmpty { get; protected set; }
 
-    /// <summary>Depth of the element that was opened last.</summary>
+    /// <summary>The depth of the most recently opened element. The root has depth 0.</summary>
     public int Depth { get; protected set; }
 
-    /// <summary>Opens the document's element without its content.</summary>
+    /// <summary>Reads the start tag of the root element.</summary>
     public abstract CibElement OpenRoot();
 
-    /// <summary>Goes to the next child of an element that was opened, and opens it.</summary>
-    /// <returns>Null at the end of the parent, which is then closed.</returns>
+    /// <summary>Reads the start tag of the next child of the open element at <paramref name="parentDepth"/>.</summary>
+    /// <returns>Null after the parent's end tag has been read.</returns>
     public abstract CibElement? OpenNext(int parentDepth);
 
-    /// <summary>Reads everything inside of the element that was opened last.</summary>
+    /// <summary>Reads all descendants of the most recently opened element into it.</summary>
     public CibElement Complete(CibElement element)
     {
         var left = MaxElements;
@@ -40,10 +40,10 @@ internal abstract class CibXmlSource
         return element;
     }
 
-    /// <summary>Reads what is inside of the element that was opened last, as long as that is not too much.</summary>
-    /// <param name="element">The element.</param>
-    /// <param name="left">How many elements may be in it; less by those that were.</param>
-    /// <returns>The first one that is too much, after which no more is read; null when all was read.</returns>
+    /// <summary>Reads the descendants of the most recently opened element into it, up to a limit.</summary>
+    /// <param name="element">The most recently opened element.</param>
+    /// <param name="left">The remaining number of elements allowed; decremented for each element read.</param>
+    /// <returns>The first element over the limit, at which reading stops; null if everything was read.</returns>
     public CibElement? Complete(CibElement element, ref int left)
     {
         if (IsEmpty)
@@ -69,6 +69,6 @@ internal abstract class CibXmlSource
         return null;
     }
 
-    /// <summary>Reads to the end of the document: only comments may follow.</summary>
+    /// <summary>Reads to the end of the document. Only comments may follow the root element.</summary>
     public abstract void Finish();
 }

@@ -4,17 +4,17 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>Our values as Pacemaker's CIB in XML, which <see cref="CibXmlReader"/> reads into the same values. Elements
-/// that have no id get one.</summary>
+/// <summary>Writes the CIB model as Pacemaker CIB XML that <see cref="CibXmlReader"/> reads back to equal values.
+/// Missing element IDs are generated.</summary>
 public static class CibXmlWriter
 {
     private const string Schema21 = "pacemaker-3.9";
     private const string FeatureSet = "3.20.0";
     private const string Schema = "pacemaker-3.10";
 
-    /// <summary>The text of a CIB.</summary>
-    /// <param name="cib">Configuration and status.</param>
-    /// <param name="dialect">Which Pacemaker shall read it.</param>
+    /// <summary>Returns the XML of a CIB.</summary>
+    /// <param name="cib">The configuration and status.</param>
+    /// <param name="dialect">The Pacemaker version to target.</param>
     public static string Write(Cib cib, CibDialect dialect = CibDialect.AsWritten)
     {
         var text = new StringBuilder();
@@ -96,7 +96,7 @@ public static class CibXmlWriter
         }
     }
 
-    // In our own files the name is no option; in Pacemaker's it is.
+    // Pacemaker stores the cluster name as the option cluster-name, whereas the model has a separate property for it.
     private static ValueList<AttributeSet> WithName(Configuration configuration)
     {
         var sets = configuration.Properties;

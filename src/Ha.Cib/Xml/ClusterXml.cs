@@ -3,12 +3,12 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>Nodes, fencing levels, tags and alerts.</summary>
+/// <summary>Reads and writes the nodes, fencing levels, tags and alerts of CIB XML.</summary>
 internal static class ClusterXml
 {
     private static readonly TimeSpan s_alertTimeout = new Alert { Id = "", Path = "" }.Timeout;
 
-    /// <summary>The configured nodes, in document order.</summary>
+    /// <summary>Reads the configured nodes, in document order.</summary>
     public static ValueList<Node> Nodes(CibScope scope, CibElement? section)
     {
         var nodes = new List<Node>();
@@ -32,7 +32,7 @@ internal static class ClusterXml
         return nodes.ToValueList();
     }
 
-    /// <summary>The fencing topology, in document order.</summary>
+    /// <summary>Reads the fencing topology, in document order.</summary>
     public static ValueList<FencingLevel> FencingLevels(CibScope scope, CibElement? section)
     {
         var levels = new List<FencingLevel>();
@@ -62,7 +62,7 @@ internal static class ClusterXml
         return levels.ToValueList();
     }
 
-    /// <summary>Named sets of ids, in document order.</summary>
+    /// <summary>Reads the tags, in document order.</summary>
     public static ValueList<Tag> Tags(CibScope scope, CibElement? section)
     {
         var tags = new List<Tag>();
@@ -78,7 +78,7 @@ internal static class ClusterXml
         return tags.ToValueList();
     }
 
-    /// <summary>Programs to be called at events, in document order.</summary>
+    /// <summary>Reads the alerts, in document order.</summary>
     public static ValueList<Alert> Alerts(CibScope scope, CibElement? section)
     {
         var alerts = new List<Alert>();
@@ -134,7 +134,6 @@ internal static class ClusterXml
         }
     }
 
-    /// <summary>Writes the configured nodes.</summary>
     public static void Write(CibOutput output, ValueList<Node> nodes)
     {
         foreach (var node in nodes)
@@ -155,7 +154,6 @@ internal static class ClusterXml
         }
     }
 
-    /// <summary>Writes the fencing topology.</summary>
     public static void Write(CibOutput output, ValueList<FencingLevel> levels)
     {
         foreach (var level in levels)
@@ -171,7 +169,6 @@ internal static class ClusterXml
         }
     }
 
-    /// <summary>Writes named sets of ids.</summary>
     public static void Write(CibOutput output, ValueList<Tag> tags)
     {
         foreach (var tag in tags)
@@ -186,7 +183,6 @@ internal static class ClusterXml
         }
     }
 
-    /// <summary>Writes programs to be called at events.</summary>
     public static void Write(CibOutput output, ValueList<Alert> alerts)
     {
         foreach (var alert in alerts)

@@ -4,7 +4,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>Elements of any XML text, read by the framework's reader.</summary>
+/// <summary>The general CIB XML parser, based on <see cref="XmlReader"/>. It is the fallback for input that the fast
+/// parser does not handle.</summary>
 internal sealed class GeneralXmlSource : CibXmlSource, IDisposable
 {
     private readonly XmlReader _reader;
@@ -14,7 +15,7 @@ internal sealed class GeneralXmlSource : CibXmlSource, IDisposable
     private readonly StringPool _pool = new();
     private int _elements;
 
-    /// <summary>Reads from a stream, which stays open.</summary>
+    /// <summary>Creates a parser for a stream. Disposing the parser leaves the stream open.</summary>
     public GeneralXmlSource(Stream stream, string file, DiagnosticList diagnostics)
     {
         var bounded = new BoundedXmlStream(stream, MaxTagBytes, MaxAttributes);
@@ -36,17 +37,17 @@ internal sealed class GeneralXmlSource : CibXmlSource, IDisposable
     /// <inheritdoc/>
     public void Dispose() => _reader.Dispose();
 
-    /// <summary>Opens the document's element without its content.</summary>
-    /// <exception cref="XmlException">Not well-formed, or out of bounds.</exception>
+    /// <summary>Reads the start tag of the root element.</summary>
+    /// <exception cref="XmlException">The XML is not well-formed or exceeds a limit.</exception>
     public override CibElement OpenRoot()
     {
         _reader.MoveToContent();
         return ReadStart();
     }
 
-    /// <summary>Goes to the next child of an element that was opened, and opens it.</summary>
-    /// <returns>Null at the end of the parent, which is then closed.</returns>
-    /// <exception cref="XmlException">Not well-formed, or out of bounds.</exception>
+    /// <summary>Reads the start tag of the next child of the open element at <paramref name="parentDepth"/>.</summary>
+    /// <returns>Null after the parent's end tag has been read.</returns>
+    /// <exception cref="XmlException">The XML is not well-formed or exceeds a limit.</exception>
     public override CibElement? OpenNext(int parentDepth)
     {
         while (_reader.Read())
@@ -66,8 +67,8 @@ internal sealed class GeneralXmlSource : CibXmlSource, IDisposable
         return null;
     }
 
-    /// <summary>Reads to the end of the document: only comments may follow.</summary>
-    /// <exception cref="XmlException">Something else follows.</exception>
+    /// <summary>Reads to the end of the document.</summary>
+    /// <exception cref="XmlException">Something other than comments follows the root element.</exception>
     public override void Finish()
     {
         while (_reader.Read())
@@ -108,7 +109,7 @@ internal sealed class GeneralXmlSource : CibXmlSource, IDisposable
         }
     }
 
-    // The values of a status repeat: node names, digests, agents. One copy of each is enough.
+    // Deduplicates attribute values, which repeat often in the status section (node names, digests, agents).
     private sealed class StringPool
     {
         private const int Slots = 8192;

@@ -2,12 +2,12 @@ using System.Globalization;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>Lengths of time as Pacemaker writes them: a number with a unit (seconds without one), or an ISO 8601
-/// duration. Source: Pacemaker Explained, "Time specification" in the section on operations.</summary>
+/// <summary>Parses durations in Pacemaker's formats: a number with an optional unit (default seconds), or an ISO 8601
+/// duration. See Pacemaker Explained, "Time specification" in the section on operations.</summary>
 public static class IntervalText
 {
-    /// <summary>Reads a length of time.</summary>
-    /// <returns>False for anything else, for a negative length, and for one that is longer than 200 years.</returns>
+    /// <summary>Parses a duration.</summary>
+    /// <returns>False if the text is invalid, is negative, or has a component longer than 200 years.</returns>
     public static bool TryParse(string text, out TimeSpan length)
     {
         length = default;
@@ -44,7 +44,8 @@ public static class IntervalText
         _ => null,
     };
 
-    // Years and months have no fixed length; Pacemaker counts them from 1970, as here. "P10S" without a T is read too.
+    // Years and months have no fixed length, and Pacemaker counts them from 1970. Here a year is 365 days and a month
+    // is 30 days. "P10S" without the T is also accepted.
     private static bool TryParseDuration(ReadOnlySpan<char> text, out TimeSpan length)
     {
         length = default;

@@ -3,20 +3,23 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>Orders that go in a circle: none of what is in it could start first. Pacemaker plans such a cluster all the
-/// same, and its transition never ends; so do we, with a warning.</summary>
+/// <summary>Warns about cycles of mandatory order constraints, in which no resource can start first. Pacemaker
+/// schedules such a cluster anyway and its transition never completes, so a cycle is not an error here
+/// either.</summary>
 internal static class OrderLoopChecks
 {
     private const int MaxShown = 12;
 
-    // Begins the name of what stands between two sets: all of the one, then all of the other. No id begins so.
+    // The name prefix of the pseudo node that links two consecutive resource sets in the graph. No real ID starts with
+    // this character.
     private const char Between = '\0';
 
-    // Without a constraint: two members of a group. The later one may need only one of those before it.
+    // An edge of the ordering graph. Constraint is null for the implicit order of group members. IsOneEnough means that
+    // Then needs only one of its predecessors (require-all=false).
     private sealed record Step(string First, string Then, OrderConstraint? Constraint, bool IsOneEnough = false);
 
-    /// <summary>Takes away what nothing stands before, again and again: what is left goes in a circle, or hangs on one.
-    /// </summary>
+    /// <summary>Finds a cycle by topological sort (Kahn's algorithm): any node that is left over is on a cycle or
+    /// depends on one.</summary>
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
     {
         var steps = new List<Step>();
@@ -71,7 +74,7 @@ internal static class OrderLoopChecks
         return groups;
     }
 
-    // A group's members start one after the other.
+    // The members of a group start in sequence.
     private static void AddMembers(IEnumerable<Group> groups, List<Step> steps)
     {
         foreach (var group in groups.Distinct())
@@ -87,12 +90,12 @@ internal static class OrderLoopChecks
         OrderConstraint order, Dictionary<string, Group> groups, Dictionary<string, ValueList<string>> tags,
         List<Step> steps)
     {
-        // A group begins with its first member and ends with its last.
+        // A group's start begins with its first member and completes with its last.
         string Begin(string name) => groups.TryGetValue(name, out var group) ? group.Members[0].Id : name;
         string End(string name) => groups.TryGetValue(name, out var group) ? group.Members[^1].Id : name;
         if (order is { First: { } first, Then: { } then } && IsStart(order.FirstAction) && IsStart(order.ThenAction))
         {
-            // A tag stands for all that it names.
+            // A tag expands to all resources that it lists.
             foreach (var one in tags.GetValueOrDefault(first, [first]))
             {
                 steps.AddRange(tags.GetValueOrDefault(then, [then])
@@ -124,7 +127,7 @@ internal static class OrderLoopChecks
         }
     }
 
-    // Backwards from any that is left, one comes to the circle, and then around it.
+    // Walks backward from a leftover node until a node repeats, which identifies the cycle.
     private static void Report(
         List<Step> steps, Step start, Dictionary<string, int> before, DiagnosticList diagnostics)
     {
@@ -143,7 +146,7 @@ internal static class OrderLoopChecks
         loop.Reverse();
         if (loop.FindLast(step => step.Constraint is not null) is not { Constraint: { Origin: var origin } })
         {
-            // A group with one member twice: that is said already.
+            // The cycle comes from a duplicate group member, which was already reported as a duplicate ID.
             return;
         }
 

@@ -4,21 +4,21 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>Entries of histories, which fill nine tenths of a large file, read from their bytes at once: no element, no
-/// list of attributes, no text that another entry had already, none at all for what nobody asks for. Whatever is
-/// unusual about an entry (an attribute that is not known, an entity, a number that is none) is left to the reader of
-/// elements, which knows it all and says what is wrong.</summary>
-/// <param name="texts">Texts that were met already.</param>
+/// <summary>The fast path for lrm_rsc_op elements, which make up about 90% of a large CIB. Parses each one directly
+/// from bytes into a history entry, without allocating an element, an attribute list, or duplicate or unused strings.
+/// Anything unusual (an unknown attribute, an entity, an invalid number) falls back to normal element parsing, which
+/// reports the errors.</summary>
+/// <param name="texts">The pool for attribute values.</param>
 internal sealed class PlainEntryReader(AsciiPool texts)
 {
-    // Digits that surely fit, in an int and within the bounds of a number in a CIB.
+    // The digit counts that cannot overflow an int or the range of a time value in the CIB.
     private const int MaxDigits = 9;
     private const int MaxTimeDigits = 14;
 
-    // An exit code that no agent gives, for an entry without one.
+    // Marks an entry without an exit code. No agent returns this value.
     private const int NoExitCode = -1;
 
-    // A value of the entry before is known again up to this length.
+    // The maximum length of an attribute value that is cached for comparison with the next entry.
     private const int KnownBytes = 48;
 
     private static readonly byte[][] s_names = [.. Enumerable.Range(0, (int)Field.MigrateTarget + 1)
@@ -27,12 +27,13 @@ internal sealed class PlainEntryReader(AsciiPool texts)
     private readonly int[] _starts = new int[s_names.Length];
     private readonly int[] _lengths = new int[s_names.Length];
 
-    // The latest value of each attribute with the quote behind it, and its text where somebody asked for it.
+    // For each attribute: the bytes of its latest value including the closing quote, their length, and the string if
+    // one was created.
     private readonly byte[] _known = new byte[s_names.Length * KnownBytes];
     private readonly int[] _knownLengths = new int[s_names.Length];
     private readonly string?[] _latest = new string?[s_names.Length];
 
-    // Which attribute came after which in the entry before; the last place is for the first one.
+    // Predicts the next attribute from the order in the previous entry. The last slot holds the first attribute.
     private readonly Field[] _next = new Field[s_names.Length + 1];
     private string _owner = "";
     private uint _found;
@@ -66,14 +67,14 @@ internal sealed class PlainEntryReader(AsciiPool texts)
         MigrateTarget,
     }
 
-    /// <summary>How every entry begins.</summary>
+    /// <summary>The bytes that every entry starts with.</summary>
     public static ReadOnlySpan<byte> Beginning => "<lrm_rsc_op "u8;
 
-    /// <summary>Reads the entry that these bytes begin with.</summary>
-    /// <param name="text">Plain or not, whole or not.</param>
-    /// <param name="origin">Where it is.</param>
-    /// <param name="length">How many bytes it has.</param>
-    /// <returns>Null when it must be read as an element.</returns>
+    /// <summary>Parses the entry at the start of <paramref name="text"/>.</summary>
+    /// <param name="text">The input, which may be incomplete or contain unsupported syntax.</param>
+    /// <param name="origin">The entry's source position.</param>
+    /// <param name="length">The number of bytes consumed.</param>
+    /// <returns>Null if the entry needs normal element parsing.</returns>
     public HistoryEntry? TryRead(ReadOnlySpan<byte> text, Origin origin, out int length)
     {
         length = FindAttributes(text);
@@ -155,8 +156,8 @@ internal sealed class PlainEntryReader(AsciiPool texts)
         _ => "migrate_target",
     };
 
-    // Notes where the values are; a blank before the end is as common as none. Gives the length of the whole, 0 for
-    // anything but known names and plain values.
+    // Records the offset and length of each attribute value, and allows a space before "/>". Returns the element's
+    // length, or 0 if it has an unknown attribute or a value that is not plain ASCII.
     private int FindAttributes(ReadOnlySpan<byte> text)
     {
         _found = 0;
@@ -195,7 +196,8 @@ internal sealed class PlainEntryReader(AsciiPool texts)
         return at + 1 < text.Length && text[at] == '/' && text[at + 1] == '>' ? at + 2 : 0;
     }
 
-    // Most values are those of the entry before, and need not be looked at one by one; -1 for what is not plain.
+    // Most values equal those of the previous entry, so one comparison replaces the scan. Returns -1 if the value is
+    // not plain ASCII.
     private int LengthOfValue(ReadOnlySpan<byte> text, Field field)
     {
         var known = _known.AsSpan((int)field * KnownBytes, KnownBytes);
@@ -248,7 +250,7 @@ internal sealed class PlainEntryReader(AsciiPool texts)
         return !Has(field) || TryNumber(Value(text, field), isTime ? MaxTimeDigits : MaxDigits, out number);
     }
 
-    // Digits, with a minus before them or not.
+    // Parses decimal digits with an optional minus sign.
     private static bool TryNumber(ReadOnlySpan<byte> text, int maxDigits, out long number)
     {
         number = 0;
@@ -273,7 +275,8 @@ internal sealed class PlainEntryReader(AsciiPool texts)
         return true;
     }
 
-    // A number that is written as we would write it, up to a separator.
+    // Parses a number up to the separator. Leading zeros are rejected, so that formatting the number reproduces the
+    // text.
     private static bool TryPart(ref ReadOnlySpan<byte> text, byte separator, out int number)
     {
         number = 0;
@@ -307,7 +310,7 @@ internal sealed class PlainEntryReader(AsciiPool texts)
         return TransitionMark.Key(action, transition, expected, _owner);
     }
 
-    // Nearly always the key is in it.
+    // The transition-magic is almost always "STATUS:RC;" followed by the transition-key, so the parsed key is reused.
     private static TransitionMark MagicOf(ReadOnlySpan<byte> text, ReadOnlySpan<byte> keyText, TransitionMark key)
     {
         var rest = text;

@@ -3,8 +3,9 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>What a node knows of one resource, read from its bytes at once with its entries: see
-/// <see cref="PlainEntryReader"/>. Whatever is unusual is left to the reader of elements.</summary>
+/// <summary>The fast path for lrm_resource elements: parses one resource's operation history on a node directly from
+/// bytes, using <see cref="PlainEntryReader"/> for the entries. Anything unusual falls back to normal element
+/// parsing.</summary>
 internal sealed class PlainHistoryReader(AsciiPool texts, PlainEntryReader entryReader)
 {
     private readonly List<HistoryEntry> _entries = [];
@@ -12,20 +13,20 @@ internal sealed class PlainHistoryReader(AsciiPool texts, PlainEntryReader entry
 
     private static ReadOnlySpan<byte> End => "</lrm_resource>"u8;
 
-    /// <summary>How every history begins.</summary>
+    /// <summary>The bytes that every resource history starts with.</summary>
     public static ReadOnlySpan<byte> Beginning => "<lrm_resource "u8;
 
-    /// <summary>Where the text is after a history was read.</summary>
+    /// <summary>The position just after the most recently parsed history.</summary>
     public PlainPlace Place { get; private set; }
 
-    /// <summary>How many entries the history has that was read last.</summary>
+    /// <summary>The number of entries in the most recently parsed history.</summary>
     public int Count => _entries.Count;
 
-    /// <summary>Reads the history that begins at a place.</summary>
-    /// <param name="text">Plain or not, whole or not.</param>
-    /// <param name="file">What to call the file in origins.</param>
-    /// <param name="place">Where it begins.</param>
-    /// <returns>Null when it must be read as elements.</returns>
+    /// <summary>Parses the history that starts at <paramref name="place"/>.</summary>
+    /// <param name="text">The input, which may be incomplete or contain unsupported syntax.</param>
+    /// <param name="file">The file name to use in source positions.</param>
+    /// <param name="place">The position of the start tag.</param>
+    /// <returns>Null if the history needs normal element parsing.</returns>
     public ResourceHistory? TryRead(ReadOnlySpan<byte> text, string file, PlainPlace place)
     {
         if (!TryStart(text[place.At..], out var id, out var agent, out var length))
@@ -63,7 +64,7 @@ internal sealed class PlainHistoryReader(AsciiPool texts, PlainEntryReader entry
         }
     }
 
-    // The four attributes that nearly every history has, each at most once.
+    // Parses the start tag. Accepts only the four usual attributes, each at most once.
     private bool TryStart(ReadOnlySpan<byte> text, out string id, out AgentName agent, out int length)
     {
         length = Beginning.Length - 1;
@@ -105,7 +106,8 @@ internal sealed class PlainHistoryReader(AsciiPool texts, PlainEntryReader entry
         return end >= 0 && rest[end] == '"';
     }
 
-    // Together with the name, its equals sign and its quotes.
+    // Stores the value and advances the length. "besides" is the byte count of the leading space, the name, the equals
+    // sign and the quotes.
     private bool Take(ref string? into, ReadOnlySpan<byte> value, ref int length, int besides)
     {
         if (into is not null)
@@ -129,19 +131,19 @@ internal sealed class PlainHistoryReader(AsciiPool texts, PlainEntryReader entry
     }
 }
 
-/// <summary>A place in a text that is read.</summary>
-/// <param name="At">Which byte is next.</param>
-/// <param name="Line">Its line, from 1.</param>
-/// <param name="LineStart">Which byte is the first of that line.</param>
+/// <summary>A position in the input of the fast XML parser.</summary>
+/// <param name="At">The offset of the next byte.</param>
+/// <param name="Line">The 1-based line number.</param>
+/// <param name="LineStart">The offset of the first byte of that line.</param>
 internal readonly record struct PlainPlace(int At, int Line, int LineStart)
 {
-    /// <summary>Its column, from 1.</summary>
+    /// <summary>The 1-based column.</summary>
     public int Column => At - LineStart + 1;
 
-    /// <summary>So many bytes further, on the same line.</summary>
+    /// <summary>Returns the position the given number of bytes further along the same line.</summary>
     public PlainPlace After(int bytes) => this with { At = At + bytes };
 
-    /// <summary>Behind blanks and ends of lines.</summary>
+    /// <summary>Returns the position after any spaces, tabs and newlines.</summary>
     public PlainPlace Skip(ReadOnlySpan<byte> text)
     {
         var (at, line, lineStart) = this;

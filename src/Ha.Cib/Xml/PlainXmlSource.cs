@@ -4,18 +4,19 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>Elements of a plain XML text: ASCII without carriage returns, with nothing in it but elements, attributes,
-/// comments and the five entities of XML. That is what Pacemaker and we write, and here it is read several times
-/// faster than by a general reader. Of any other text, well-formed or not, nothing is said: the general reader judges.
-/// </summary>
+/// <summary>The fast CIB XML parser, several times faster than XmlReader. It handles only "plain" XML, as written by
+/// Pacemaker and by this project: ASCII without carriage returns, with only elements, attributes, comments and the five
+/// predefined entities. For any other input, well-formed or not, it throws <see cref="NotPlainException"/> and the
+/// general parser takes over.</summary>
 internal sealed class PlainXmlSource : CibXmlSource
 {
     private const int FirstBufferBytes = 64 * 1024;
 
-    // Of the element of a history, below cib, status, node_state, lrm, lrm_resources.
+    // The depth of lrm_resource, below cib, status, node_state, lrm and lrm_resources.
     private const int HistoryDepth = 5;
 
-    /// <summary>What ends a value in double quotes, and what no plain value has.</summary>
+    /// <summary>The bytes that stop the scan of a double-quoted value: the closing quote, and every byte that a plain
+    /// value cannot contain.</summary>
     internal static readonly SearchValues<byte> EndOfValue = EndOf('"');
 
     private static readonly SearchValues<byte> s_endOfSingle = EndOf('\'');
@@ -39,11 +40,11 @@ internal sealed class PlainXmlSource : CibXmlSource
     private int _bytes;
     private bool _isRootRead;
 
-    // ---- the token at hand, as far as it was read
+    // The current token: the offset of its end, and its element name.
     private int _next;
     private string _name = "";
 
-    /// <summary>Reads from a stream, which stays open.</summary>
+    /// <summary>Creates a parser for a stream, which it does not close.</summary>
     public PlainXmlSource(Stream stream, string file)
     {
         _stream = stream;
@@ -55,14 +56,15 @@ internal sealed class PlainXmlSource : CibXmlSource
 
     private enum Token
     {
-        /// <summary>Its end is not in the buffer yet.</summary>
+        /// <summary>The end of the token is not in the buffer yet.</summary>
         Incomplete,
         Skipped,
         Start,
         End,
     }
 
-    /// <exception cref="NotPlainException">It is not plain, or no XML at all.</exception>
+    /// <summary>Reads the start tag of the root element.</summary>
+    /// <exception cref="NotPlainException">The input is not plain, well-formed XML.</exception>
     public override CibElement OpenRoot()
     {
         Refill();
@@ -75,7 +77,8 @@ internal sealed class PlainXmlSource : CibXmlSource
         return OpenNext(-1) ?? throw new NotPlainException();
     }
 
-    /// <exception cref="NotPlainException">It is not plain, or no XML at all.</exception>
+    /// <summary>Reads the start tag of the next child; returns null at the parent's end tag.</summary>
+    /// <exception cref="NotPlainException">The input is not plain, well-formed XML.</exception>
     public override CibElement? OpenNext(int parentDepth)
     {
         while (SkipSpace())
@@ -107,7 +110,8 @@ internal sealed class PlainXmlSource : CibXmlSource
         return null;
     }
 
-    /// <exception cref="NotPlainException">Something follows that is not plain, or no XML at all.</exception>
+    /// <summary>Reads to the end of the document.</summary>
+    /// <exception cref="NotPlainException">The remaining input is not plain, well-formed XML.</exception>
     public override void Finish()
     {
         while (OpenNext(-1) is not null)
@@ -115,7 +119,8 @@ internal sealed class PlainXmlSource : CibXmlSource
         }
     }
 
-    // A history, or an entry of one, at a stroke, where it is in its place and nothing is unusual about it.
+    // The fast path: parses a whole lrm_resource or lrm_rsc_op in one step. Returns null if the element is misplaced or
+    // unusual.
     private CibElement? HistoryAt(Origin origin)
     {
         var text = _buffer.AsSpan(0, _end);
@@ -171,7 +176,7 @@ internal sealed class PlainXmlSource : CibXmlSource
         return new CibElement(_name, origin with { ElementId = id }) { Attributes = [.. _attributes] };
     }
 
-    // Goes on to the next token; false at the end of the text.
+    // Advances to the next token. Returns false at the end of the input.
     private bool SkipSpace()
     {
         while (true)
@@ -199,7 +204,7 @@ internal sealed class PlainXmlSource : CibXmlSource
         }
     }
 
-    // The version and an encoding that agrees with ASCII; whatever else it says, the general reader must look at.
+    // Accepts only version 1.0 with no encoding, UTF-8 or US-ASCII. Any other XML declaration needs the general parser.
     private void SkipDeclaration()
     {
         var text = _buffer.AsSpan(_at, _end - _at);
@@ -227,7 +232,7 @@ internal sealed class PlainXmlSource : CibXmlSource
         return token;
     }
 
-    // Counts the lines of a token that was read whole, and goes behind it.
+    // Advances past a completely read token and updates the line count.
     private void Commit()
     {
         var token = _buffer.AsSpan(_at, _next - _at);
@@ -375,7 +380,7 @@ internal sealed class PlainXmlSource : CibXmlSource
         return true;
     }
 
-    // False where the name may go on behind the buffer's end.
+    // Returns false if the name may continue beyond the end of the buffer.
     private bool TryName(ref int at, out string name)
     {
         var rest = _buffer.AsSpan(at, _end - at);
@@ -433,7 +438,7 @@ internal sealed class PlainXmlSource : CibXmlSource
         return text.ToString();
     }
 
-    // Moves what is not read yet to the front and reads on; false at the end of the stream.
+    // Moves the unread bytes to the front of the buffer and reads more. Returns false at the end of the stream.
     private bool Refill()
     {
         if (_end - _at == _buffer.Length)
@@ -465,5 +470,6 @@ internal sealed class PlainXmlSource : CibXmlSource
             .Select(code => (byte)code).ToArray());
 }
 
-/// <summary>A text is not as plain as <see cref="PlainXmlSource"/> wants it.</summary>
+/// <summary>Signals that <see cref="PlainXmlSource"/> cannot handle the input and the general parser must be
+/// used.</summary>
 internal sealed class NotPlainException : Exception;

@@ -2,10 +2,9 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>Resources and templates, written; <see cref="ResourceXml"/> reads them.</summary>
+/// <summary>Writes resources and templates as CIB XML. The inverse of <see cref="ResourceXml"/>.</summary>
 internal static class ResourceOutput
 {
-    /// <summary>Writes a template.</summary>
     public static void Write(CibOutput output, Template template)
     {
         output.Open("template", template.Id);
@@ -16,7 +15,7 @@ internal static class ResourceOutput
         output.Close();
     }
 
-    /// <summary>Writes a resource with all that is in it.</summary>
+    /// <summary>Writes a resource, including its child resources.</summary>
     public static void Write(CibOutput output, Resource resource)
     {
         switch (resource)

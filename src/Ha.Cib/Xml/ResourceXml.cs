@@ -2,7 +2,7 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>Resources and templates.</summary>
+/// <summary>Reads resources and templates from CIB XML.</summary>
 internal static class ResourceXml
 {
     private static readonly string[] s_primitiveChildren =
@@ -10,11 +10,11 @@ internal static class ResourceXml
 
     private static readonly string[] s_technologies = ["docker", "podman", "rkt"];
 
-    /// <summary>True for the names of elements that are resources or templates.</summary>
+    /// <summary>True if the element name is that of a resource or template.</summary>
     public static bool IsResource(string element) =>
         element is "primitive" or "group" or "clone" or "master" or "bundle" or "template";
 
-    /// <summary>The resources of the top level, templates left out.</summary>
+    /// <summary>Reads the top-level resources, excluding templates.</summary>
     public static ValueList<Resource> Read(CibScope scope, CibElement? section)
     {
         var resources = new List<Resource>();
@@ -29,7 +29,6 @@ internal static class ResourceXml
         return resources.ToValueList();
     }
 
-    /// <summary>The templates.</summary>
     public static ValueList<Template> ReadTemplates(CibScope scope, CibElement? section) =>
         (section?.All("template") ?? []).Select(element => TemplateOf(scope, element)).ToValueList();
 

@@ -3,10 +3,10 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>Rules.</summary>
+/// <summary>Reads and writes rules and their expressions in CIB XML.</summary>
 internal static class RuleXml
 {
-    /// <summary>The rule that an element is or names; null where its reference leads nowhere.</summary>
+    /// <summary>Reads a rule element, following its id-ref. Returns null if the reference is broken.</summary>
     public static Rule? Read(CibScope scope, CibElement written)
     {
         if (scope.Resolve(written) is not { } element)
@@ -32,7 +32,7 @@ internal static class RuleXml
         return rule with { ScoreAttribute = rule.ScoreAttribute ?? element["score-attribute-mangle"] };
     }
 
-    /// <summary>The rules in an element.</summary>
+    /// <summary>Reads all rules that are direct children of an element.</summary>
     public static ValueList<Rule> ReadAll(CibScope scope, CibElement? parent)
     {
         var rules = new List<Rule>();
@@ -84,7 +84,6 @@ internal static class RuleXml
         }
     }
 
-    /// <summary>Writes a rule.</summary>
     public static void Write(CibOutput output, Rule rule, string owner)
     {
         var id = IdOf(rule, owner, "rule");
@@ -98,7 +97,6 @@ internal static class RuleXml
         output.Close();
     }
 
-    /// <summary>Writes rules.</summary>
     public static void WriteAll(CibOutput output, ValueList<Rule> rules, string owner)
     {
         foreach (var rule in rules)

@@ -3,12 +3,12 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>What is known of the nodes, written; <see cref="StatusXml"/> reads it.</summary>
+/// <summary>Writes the status section of CIB XML. The inverse of <see cref="StatusXml"/>.</summary>
 internal static class StatusOutput
 {
     private const int NoExitCode = -1;
 
-    /// <summary>Writes the state of a node.</summary>
+    /// <summary>Writes a node_state element with the node's transient attributes and operation history.</summary>
     public static void Write(CibOutput output, NodeState node)
     {
         output.Open("node_state")
@@ -41,7 +41,6 @@ internal static class StatusOutput
         output.Close();
     }
 
-    /// <summary>Writes a ticket.</summary>
     public static void Write(CibOutput output, Ticket ticket)
     {
         output.Open("ticket_state").Text("id", ticket.Id);
@@ -55,7 +54,8 @@ internal static class StatusOutput
         output.All(ticket.Attributes, "id").Close();
     }
 
-    // The time stands there from feature set 3.18 on; agents of before look for the word.
+    // From feature set 3.18 on, in_ccm and crmd hold a timestamp. Agents written for older versions expect a word such
+    // as "true" or "online".
     private static string? SinceText(CibOutput output, bool? isSo, long since, string yes, string no) => isSo switch
     {
         null => null,
@@ -114,7 +114,7 @@ internal static class StatusOutput
             .Close();
     }
 
-    // Pacemaker 2.1 ends at the sight of a newer one.
+    // Pacemaker 2.1 exits if it finds a feature set newer than its own.
     private static string FeatureSetOf(CibOutput output, HistoryEntry entry) =>
         output.Dialect == CibDialect.Pacemaker21 && entry.FeatureSet.Length > 0
             ? PacemakerLikeness.FeatureSet

@@ -3,16 +3,17 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>What is known of the nodes: membership, transient attributes, the history of operations, tickets.</summary>
+/// <summary>Reads the status section of CIB XML: membership, transient attributes, operation history and
+/// tickets.</summary>
 internal static class StatusXml
 {
-    // An exit code that no agent gives, for an entry without one.
+    // Marks an entry without an exit code. No agent returns this value.
     private const int NoExitCode = -1;
 
-    /// <summary>The state of a node.</summary>
-    /// <param name="scope">Diagnostics and forms of values.</param>
-    /// <param name="element">node_state.</param>
-    /// <param name="nameOf">Name of the configured node with an id; null for none.</param>
+    /// <summary>Reads the state of a node.</summary>
+    /// <param name="scope">Parses values and receives diagnostics.</param>
+    /// <param name="element">The node_state element.</param>
+    /// <param name="nameOf">Returns the name of the configured node with the given ID, or null.</param>
     public static NodeState NodeOf(CibScope scope, CibElement element, Func<string, string?> nameOf)
     {
         scope.ExpectChildren(element, "transient_attributes", "lrm");
@@ -41,7 +42,7 @@ internal static class StatusXml
         };
     }
 
-    /// <summary>The tickets, in document order.</summary>
+    /// <summary>Reads the ticket states, in document order.</summary>
     public static ValueList<Ticket> TicketsOf(CibScope scope, CibElement section)
     {
         scope.ExpectChildren(section, "ticket_state");
@@ -55,7 +56,8 @@ internal static class StatusXml
         }).ToValueList();
     }
 
-    // Since 2.1.7 the time at which it came, 0 for not; before that true or false.
+    // Pacemaker 2.1.7 and later write the time at which the node joined, or 0 if it is not a member. Older versions
+    // write true or false.
     private static (bool? IsSo, long Since) SinceOf(CibScope scope, CibElement element, string attribute)
     {
         var text = element[attribute];
@@ -72,7 +74,8 @@ internal static class StatusXml
         return scope.Number(element, attribute) is { } since and >= 0 ? (since > 0, since) : (null, 0);
     }
 
-    // Since 2.1.7 the time at which it came, 0 for not; before that online or offline.
+    // Pacemaker 2.1.7 and later write the time at which the controller came online, or 0 if it is offline. Older
+    // versions write online or offline.
     private static (bool? IsUp, long Since) ProcessOf(CibScope scope, CibElement element) =>
         element["crmd"]?.ToLower(CultureInfo.InvariantCulture) switch
         {
@@ -82,7 +85,7 @@ internal static class StatusXml
             _ => scope.Number(element, "crmd") is { } since and >= 0 ? (since > 0, since) : (false, 0),
         };
 
-    // A number, of which any but 0 counts, or a truth value.
+    // Accepts a boolean, or a number, where nonzero means true.
     private static bool IsSet(string? text) =>
         text is not null && (CibScope.TruthOf(text) ?? (long.TryParse(text, out var number) && number != 0));
 
@@ -174,7 +177,7 @@ internal static class StatusXml
         return OperationStatus.Unknown;
     }
 
-    // Bounded by what an int holds for every field but times, which fit as well.
+    // Clamps the value so that converting it to a TimeSpan of milliseconds cannot overflow.
     private static long NumberOf(CibScope scope, CibElement element, string attribute, long missing)
     {
         const long Largest = 100_000_000_000_000;

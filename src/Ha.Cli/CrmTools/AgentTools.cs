@@ -6,14 +6,17 @@ using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Cli.CrmTools;
 
-/// <summary>The helper commands that agents call, under Pacemaker's names: links to `ha`, which looks at the name that
-/// it was called by. They ask the node on this host, and change things as everybody does: through the log.</summary>
+/// <summary>Implements the Pacemaker command-line tools that agents call, such as crm_attribute and cibadmin. They are
+/// links to <c>ha</c>, which dispatches on the name it was invoked under. They query the local daemon and make changes
+/// through the replicated log, like any other client.</summary>
 internal static class AgentTools
 {
-    /// <summary>How long the node may take; an agent's own time is running.</summary>
+    /// <summary>The timeout for the daemon's reply. It is short because the calling agent's own operation timeout is
+    /// running.</summary>
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(25);
 
-    /// <summary>How often a change of the configuration is worked out anew when somebody else's came first.</summary>
+    /// <summary>The maximum number of attempts at a configuration change that conflicts with a concurrent
+    /// change.</summary>
     public const int MostTries = 5;
 
     private static readonly Dictionary<string, Tool> s_tools = new(StringComparer.Ordinal)
@@ -35,24 +38,25 @@ internal static class AgentTools
         ["pacemakerd"] = new Tool(ClusterTools.DaemonOptions, ClusterTools.Daemon),
     };
 
-    /// <summary>Their names.</summary>
+    /// <summary>The names of all tools.</summary>
     public static IReadOnlyCollection<string> Names => s_tools.Keys;
 
-    /// <summary>What a command understands, and what it does.</summary>
+    /// <summary>Returns a tool's options and the function that implements it.</summary>
     public static (IReadOnlyList<ToolOption> Options, Func<ToolOptions, ToolScene, ToolStep> Decide) Find(
         string name) => (s_tools[name].Options, s_tools[name].Decide);
 
-    /// <summary>The helper command that this program was called as; null when it was called as itself.</summary>
+    /// <summary>Returns the tool name under which this process was invoked; null if it is not the name of a
+    /// tool.</summary>
     public static string? Called()
     {
-        // The first text of the command line is the link; .NET's own list has the program's file instead.
+        // Read argv[0] from /proc, because .NET replaces it with the executable's path.
         var line = File.ReadAllBytes("/proc/self/cmdline").AsSpan();
         var end = line.IndexOf((byte)0);
         var name = Path.GetFileName(Encoding.UTF8.GetString(end < 0 ? line : line[..end]));
         return s_tools.ContainsKey(name) ? name : null;
     }
 
-    /// <summary>Runs one.</summary>
+    /// <summary>Runs a tool and returns its exit status.</summary>
     public static async Task<int> Run(
         string name, string[] words, Func<AgentCatalog> agents, TextWriter output, TextWriter error)
     {
@@ -71,7 +75,7 @@ internal static class AgentTools
 
         if (file is not null || name is "pacemakerd" or "crm_diff")
         {
-            // These are the same wherever they run, and need no node.
+            // No daemon is needed: the CIB comes from a file, or the tool does not use cluster state.
             var scene = file ?? new ToolScene(Cib.Empty, "", HasQuorum: false, null);
             var step = tool.Decide(options, scene with { Given = given, Now = Now() });
             return await End(name, ToolFiles.Write(step), output, error).ConfigureAwait(false);
@@ -112,7 +116,8 @@ internal static class AgentTools
 
             if (step is ToolStep.Dampen dampen)
             {
-                // This program ends: nobody would be there to wait.
+                // This process is about to exit and cannot wait out the dampening delay, so set the attribute
+                // immediately.
                 step = new ToolStep.Change(new CibChange.SetAttribute(
                     dampen.Node, dampen.Name, dampen.Value, IsPermanent: false, "an agent"));
             }
@@ -140,8 +145,8 @@ internal static class AgentTools
         }
     }
 
-    /// <summary>True where somebody else's configuration came first: what was wanted is to be worked out anew.
-    /// </summary>
+    /// <summary>True if another configuration change was committed first, so that this change must be recomputed and
+    /// retried.</summary>
     public static bool IsOvertaken(CibChange wanted, long revision) =>
         wanted is CibChange.SetConfiguration { ExpectedRevision: { } seen } && seen != revision;
 

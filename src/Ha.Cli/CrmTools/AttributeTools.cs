@@ -6,11 +6,12 @@ using static Ha.Cli.CrmTools.OptionValue;
 
 namespace Ha.Cli.CrmTools;
 
-/// <summary>Helper commands that read and set attributes: crm_attribute, crm_master, attrd_updater, crm_standby,
-/// crm_failcount. Pure. Sources: their manual pages, and the forms in which agents call them.</summary>
+/// <summary>Emulates the Pacemaker tools that read and set attributes: crm_attribute, crm_master, attrd_updater,
+/// crm_standby and crm_failcount. The functions have no side effects. Based on the man pages and on how agents call the
+/// tools.</summary>
 internal static class AttributeTools
 {
-    /// <summary>Options of crm_attribute and of the commands that are forms of it.</summary>
+    /// <summary>The options of crm_attribute and its variants crm_master, crm_standby and crm_failcount.</summary>
     public static readonly IReadOnlyList<ToolOption> Options =
     [
         new("name", 'n', Required), new("attr-name", ' ', Required), new("update", 'v', Required),
@@ -23,7 +24,7 @@ internal static class AttributeTools
         new("verbose", 'V', None), new("inhibit-policy-engine", '!', None),
     ];
 
-    /// <summary>Options of attrd_updater.</summary>
+    /// <summary>The options of attrd_updater.</summary>
     public static readonly IReadOnlyList<ToolOption> UpdaterOptions =
     [
         new("name", 'n', Required), new("update", 'U', Required), new("value", 'v', Required), new("delete", 'D', None),
@@ -33,7 +34,7 @@ internal static class AttributeTools
         new("section", 'S', Required), new("quiet", 'q', None), new("verbose", 'V', None), new("wait", 'W', Required),
     ];
 
-    /// <summary>crm_attribute.</summary>
+    /// <summary>Implements crm_attribute.</summary>
     public static ToolStep Attribute(ToolOptions options, ToolScene scene)
     {
         var node = options["node"] ?? options["node-uname"] ?? options["uname"];
@@ -64,7 +65,7 @@ internal static class AttributeTools
         return OnNode(options, scene, node ?? scene.Node, name, lifetime is "forever", IsQuiet(options));
     }
 
-    // What an agent measured; the cluster file's where none did.
+    // Handles --utilization. A capacity that an agent has set takes precedence over the one in the configuration file.
     private static ToolStep Capacity(ToolOptions options, ToolScene scene, string node)
     {
         if ((options["name"] ?? options["attr-name"]) is not { Length: > 0 } name)
@@ -79,7 +80,7 @@ internal static class AttributeTools
             ?? options["default"];
         return (isChange, value) switch
         {
-            // A member that stands in no configuration yet has it until it leaves.
+            // A member that is not in the configuration yet gets a transient value, which lasts until it leaves.
             (true, _) => OnNode(
                 options, scene, node, kept,
                 options["lifetime"] is not "reboot" && scene.Cib.Configuration.Nodes.Any(known => known.Name == node),
@@ -89,8 +90,8 @@ internal static class AttributeTools
         };
     }
 
-    /// <summary>crm_master: the promotion score of the resource whose agent calls it. It stays for ever where nothing
-    /// else is said, unlike that of crm_attribute --promotion.</summary>
+    /// <summary>Implements crm_master, which manages the promotion score of the calling agent's resource. The default
+    /// lifetime is "forever", unlike that of crm_attribute --promotion.</summary>
     public static ToolStep Promotion(ToolOptions options, ToolScene scene)
     {
         var name = PromotionName(options["resource"] ?? options["resource-id"], scene);
@@ -101,7 +102,7 @@ internal static class AttributeTools
                 options["lifetime"] is not "reboot", IsQuiet(options));
     }
 
-    /// <summary>crm_standby.</summary>
+    /// <summary>Implements crm_standby.</summary>
     public static ToolStep Standby(ToolOptions options, ToolScene scene)
     {
         var node = options["node"] ?? options["uname"] ?? options["node-uname"] ?? scene.Node;
@@ -114,7 +115,8 @@ internal static class AttributeTools
         return OnNode(options, scene, node, "standby", options["lifetime"] is not "reboot", isQuiet: true);
     }
 
-    /// <summary>crm_failcount: the sum over the operations of a resource; to delete it is to clean up.</summary>
+    /// <summary>Implements crm_failcount. A query returns the sum over all operations of the resource, and a delete
+    /// runs a resource cleanup.</summary>
     public static ToolStep FailCount(ToolOptions options, ToolScene scene)
     {
         var resource = options["resource"] ?? options["resource-id"] ?? scene.Resource;
@@ -143,8 +145,8 @@ internal static class AttributeTools
             : $"scope=status  name=fail-count-{resource} value={count}");
     }
 
-    /// <summary>attrd_updater. What it calls private is kept like the others here: seen by every node at once, and gone
-    /// when the node leaves.</summary>
+    /// <summary>Implements attrd_updater. Private attributes are stored like other transient attributes: visible on all
+    /// nodes at once, and removed when the node leaves.</summary>
     public static ToolStep Updater(ToolOptions options, ToolScene scene)
     {
         if (options.Has("refresh"))
@@ -184,17 +186,18 @@ internal static class AttributeTools
         var step = Write(scene, node, name, options.Has("delete") ? null : value, isPermanent: false);
         var delay = DelayOf(options["delay"]);
 
-        // What nobody said before is said at once: there is nothing yet that could move to and fro.
+        // The first value of an attribute is set without dampening, because there is no earlier value to flap with.
         var isKnown = Transient(scene.Cib, node, name) is not null;
         return delay > 0 && value is not null && step is not ToolStep.Say && isKnown
             ? new ToolStep.Dampen(node, name, value, delay) : step;
     }
 
-    // In seconds, rounded up: "5", "5s", "500ms", "1m".
+    // Parses a delay such as "5", "5s", "500ms" or "1m" to seconds, rounded up.
     private static long DelayOf(string? text) =>
         text is not null && IntervalText.TryParse(text, out var delay) ? (long)Math.Ceiling(delay.TotalSeconds) : 0;
 
-    /// <summary>The value of an attribute of a node: the one until it leaves, else the one that stays.</summary>
+    /// <summary>Returns a node attribute: the transient value if there is one, and otherwise the permanent
+    /// value.</summary>
     public static string? Value(Cib cib, string node, string name) =>
         Transient(cib, node, name) ?? Permanent(cib, node, name);
 
@@ -254,7 +257,7 @@ internal static class AttributeTools
             : new ToolStep.Fail(ExitCode.NoSuchObject, $"the cluster has no option {name}");
     }
 
-    // What is so already costs no change in the log: agents say the same thing at every monitor.
+    // Skip the log entry if the value is unchanged, because agents set the same value on every monitor.
     private static ToolStep Write(ToolScene scene, string node, string name, string? value, bool isPermanent) =>
         Present(scene.Cib, node, name, isPermanent) == value
             ? new ToolStep.Say("")
@@ -263,7 +266,7 @@ internal static class AttributeTools
             ? new ToolStep.Dampen(node, name, value, 0)
             : new ToolStep.Change(new CibChange.SetAttribute(node, name, value, isPermanent, "an agent"));
 
-    // A value such as "score++" or "score+=5" counts on from what is there.
+    // Evaluates "name++" and "name+=5" as increments of the current value.
     private static string Added(string wanted, string? present)
     {
         var plus = wanted.IndexOf('+', StringComparison.Ordinal);
@@ -298,7 +301,7 @@ internal static class AttributeTools
     private static string? Present(Cib cib, string node, string name, bool isPermanent) =>
         isPermanent ? Permanent(cib, node, name) : Transient(cib, node, name);
 
-    // Who asks gets what was said last, as from Pacemaker's daemon.
+    // As in Pacemaker's attrd, a query returns the latest value set, even while it is still being dampened.
     private static string? Transient(Cib cib, string node, string name) =>
         cib.Status.Find(node) is { } state
             ? DampenedValues.Waiting(state, name) ?? state.Attributes.Winner(name) : null;

@@ -3,13 +3,13 @@ using System.Xml.XPath;
 
 namespace Ha.Cli.CrmTools;
 
-/// <summary>A document in which an XPath expression may take only so many steps: a short expression can ask for each
-/// element once for each other one, and again for each of these.</summary>
-/// <param name="inner">The document.</param>
-/// <param name="budget">What is left, for all copies together.</param>
+/// <summary>An <see cref="XPathNavigator"/> wrapper that limits the number of steps of an XPath evaluation. A short
+/// expression with nested searches could otherwise take cubic time or worse.</summary>
+/// <param name="inner">The navigator to wrap.</param>
+/// <param name="budget">The remaining steps, shared by all clones.</param>
 internal sealed class BoundedNavigator(XPathNavigator inner, BoundedNavigator.Budget budget) : XPathNavigator
 {
-    // So many letters of text cost as much as a step.
+    // Reading this many characters of text counts as one step.
     private const int LettersOfStep = 16;
 
     /// <inheritdoc/>
@@ -110,13 +110,13 @@ internal sealed class BoundedNavigator(XPathNavigator inner, BoundedNavigator.Bu
         return isDone;
     }
 
-    /// <summary>The steps that are left.</summary>
+    /// <summary>The number of steps that an evaluation has left.</summary>
     internal sealed class Budget(long steps)
     {
         private long _left = steps;
 
-        /// <summary>Takes some of them.</summary>
-        /// <exception cref="XPathException">There are none left.</exception>
+        /// <summary>Consumes steps.</summary>
+        /// <exception cref="XPathException">The budget is exhausted.</exception>
         public void Take(long steps)
         {
             _left -= steps;

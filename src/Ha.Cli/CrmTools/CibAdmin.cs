@@ -10,9 +10,9 @@ using static Ha.Cli.CrmTools.OptionValue;
 
 namespace Ha.Cli.CrmTools;
 
-/// <summary>cibadmin: looks at the information base as Pacemaker's XML, and edits it. What is edited becomes a change
-/// of the configuration such as `ha apply` makes. Pure. Source: cibadmin(8), and the forms in which DRBD's handler and
-/// agents call it.</summary>
+/// <summary>Emulates cibadmin, which queries and edits the CIB as Pacemaker XML. An edit becomes the same kind of
+/// configuration change as <c>ha apply</c> makes. The functions have no side effects. Based on cibadmin(8) and on how
+/// DRBD's handler and agents call it.</summary>
 internal static class CibAdmin
 {
     private const string Schema = "Call failed: Update does not conform to the configured schema";
@@ -22,13 +22,13 @@ internal static class CibAdmin
     private static readonly string[] s_verbs =
         ["query", "create", "modify", "replace", "delete", "delete-all", "patch", "bump", "upgrade", "erase"];
 
-    // What stands beside the configuration here is not changed through it.
+    // The sections that cibadmin may not change in a live cluster.
     private static readonly string[] s_closed = ["nodes", "alerts", "acls"];
 
     private static readonly string[] s_asWhole =
         ["crm_config", "rsc_defaults", "op_defaults", "fencing-topology", "tags"];
 
-    /// <summary>Its options.</summary>
+    /// <summary>The options of cibadmin.</summary>
     public static readonly IReadOnlyList<ToolOption> Options =
     [
         new("query", 'Q', None), new("create", 'C', None), new("modify", 'M', None), new("replace", 'R', None),
@@ -40,7 +40,7 @@ internal static class CibAdmin
         new("sync-call", 's', None),
     ];
 
-    /// <summary>The answer, or what is to be changed.</summary>
+    /// <summary>Runs cibadmin and returns its output or the change to make.</summary>
     public static ToolStep Decide(ToolOptions options, ToolScene scene)
     {
         var text = scene.FileText ?? CibXmlWriter.Write(scene.Cib, CibDialect.Pacemaker21);
@@ -68,7 +68,7 @@ internal static class CibAdmin
         return Edit(options, scene, after) ?? Finish(scene, before!, after);
     }
 
-    // Null when it was edited.
+    // Applies the requested edit to the XML in place. Returns null on success.
     private static ToolStep.Fail? Edit(ToolOptions options, ToolScene scene, XElement cib)
     {
         XElement? given = null;
@@ -153,7 +153,8 @@ internal static class CibAdmin
 
     private static ToolStep Finish(ToolScene scene, XElement before, XElement after)
     {
-        // Sections that were made to look into, and stayed empty, are no change.
+        // Remove the empty sections that CibEdit.Section created during the lookup, so that they do not count as
+        // changes.
         after.Element("configuration")?.Elements().Where(one => !one.HasElements
             && before.Element("configuration")?.Element(one.Name) is null).Remove();
         if (XNode.DeepEquals(before.Element("configuration"), after.Element("configuration")))
@@ -194,7 +195,8 @@ internal static class CibAdmin
             : new ToolStep.Rewrite(Counted(after).ToString() + "\n");
     }
 
-    // An element that is not known is a mistake of whoever adds it; in a file that has some already they may stay.
+    // Parses the edited XML. An unknown element is an error if the edit added it, but is tolerated if it was there
+    // before.
     private static (Cib? Cib, string Mistake) Read(XElement before, XElement after)
     {
         var (old, now) = (new DiagnosticList(), new DiagnosticList());
@@ -211,7 +213,7 @@ internal static class CibAdmin
         return (mistake.Length > 0 ? null : edited, mistake);
     }
 
-    // As Pacemaker counts changes of a file.
+    // Increments the epoch attribute and resets num_updates, as Pacemaker does when it changes a CIB file.
     private static XElement Counted(XElement cib)
     {
         cib.SetAttributeValue("epoch", (long.TryParse(cib.Attribute("epoch")?.Value, out var epoch) ? epoch : 0) + 1);
@@ -236,7 +238,8 @@ internal static class CibAdmin
     private static bool IsSame(XElement before, XElement after, string section) => XNode.DeepEquals(
         before.Element("configuration")?.Element(section), after.Element("configuration")?.Element(section));
 
-    // What commands set is kept beside the configuration, whatever a new one says.
+    // True if the edit changes a runtime override (a set with the ID prefix "live-"). Overrides are kept across
+    // configuration changes, so such an edit would be lost.
     private static bool TouchesLive(XElement before, XElement after)
     {
         var (old, now) = (LiveOf(before), LiveOf(after));

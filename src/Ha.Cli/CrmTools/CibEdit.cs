@@ -6,11 +6,11 @@ using Ha.Api;
 
 namespace Ha.Cli.CrmTools;
 
-/// <summary>What cibadmin does to a document: each operation changes the elements in place, or says why not. Source:
-/// cibadmin(8), and what Pacemaker 2.1 answers.</summary>
+/// <summary>The XML edit operations of cibadmin. Each changes the document in place or returns an error. Based on
+/// cibadmin(8) and on the responses of Pacemaker 2.1.</summary>
 internal static class CibEdit
 {
-    /// <summary>Nesting of elements in a fragment; a CIB needs 12.</summary>
+    /// <summary>The maximum nesting depth of elements. A CIB needs 12.</summary>
     private const int MaxDepth = 64;
 
     private static readonly string[] s_sections =
@@ -19,8 +19,8 @@ internal static class CibEdit
         "alerts", "acls",
     ];
 
-    /// <summary>Reads a document or a fragment that anybody may have written.</summary>
-    /// <returns>False, with the reason, for what is no XML, or names files.</returns>
+    /// <summary>Parses an untrusted XML document or fragment.</summary>
+    /// <returns>False, with the reason, if it is not well-formed, has a DTD, or is nested too deeply.</returns>
     public static bool TryRead(string text, out XElement? element, out string error)
     {
         try
@@ -50,8 +50,8 @@ internal static class CibEdit
         }
     }
 
-    /// <summary>The element of a section; null for one that no configuration has. What may be there, and is not, is
-    /// made.</summary>
+    /// <summary>Returns the element for a --scope name, creating a valid configuration section that is missing. Returns
+    /// null for an unknown name.</summary>
     public static XElement? Section(XElement cib, string? scope)
     {
         if (scope is null or "" or "all" or "cib")
@@ -78,7 +78,8 @@ internal static class CibEdit
         return found;
     }
 
-    /// <summary>-C: adds an element, or what is in it where it is the section itself.</summary>
+    /// <summary>Implements -C: adds the element to the parent. If the element is the section itself, adds its
+    /// children.</summary>
     public static ToolStep.Fail? Create(XElement parent, XElement given)
     {
         if (parent.Name == "cib")
@@ -100,7 +101,7 @@ internal static class CibEdit
         return null;
     }
 
-    /// <summary>-M: puts attributes and children into the element that has this name and id.</summary>
+    /// <summary>Implements -M: merges attributes and children into the element with the same name and ID.</summary>
     public static ToolStep.Fail? Modify(XElement scope, XElement given, bool mayCreate)
     {
         if (Find(scope, given) is { } found)
@@ -112,7 +113,7 @@ internal static class CibEdit
         return mayCreate ? Create(scope, given) : NotFound(given);
     }
 
-    /// <summary>-R: puts an element in the place of the one that has this name and id.</summary>
+    /// <summary>Implements -R: replaces the element with the same name and ID.</summary>
     public static ToolStep.Fail? Replace(XElement scope, XElement given)
     {
         if (Find(scope, given) is not { } found)
@@ -132,14 +133,14 @@ internal static class CibEdit
         return null;
     }
 
-    /// <summary>-D: takes out the first element that has this name and all these attributes. None is no mistake.
-    /// </summary>
+    /// <summary>Implements -D: removes the first element that has the given name and all the given attributes. Finding
+    /// no match is not an error.</summary>
     public static void Delete(XElement scope, XElement given) =>
         scope.Descendants(given.Name).FirstOrDefault(element => given.Attributes()
             .All(attribute => element.Attribute(attribute.Name)?.Value == attribute.Value))?.Remove();
 
-    /// <summary>The elements that an expression finds.</summary>
-    /// <exception cref="XPathException">It is none, or takes too many steps.</exception>
+    /// <summary>Returns the elements that an XPath expression selects.</summary>
+    /// <exception cref="XPathException">The expression is invalid or takes too many steps.</exception>
     public static List<XElement> Find(XElement cib, string path, long mostSteps)
     {
         var document = cib.Document ?? new XDocument(cib);
@@ -157,15 +158,16 @@ internal static class CibEdit
         return elements;
     }
 
-    /// <summary>Where an element is, as an expression that finds it again.</summary>
+    /// <summary>Returns an absolute XPath that selects the element.</summary>
     public static string PathOf(XElement element) => string.Concat(element.AncestorsAndSelf().Reverse()
         .Select(one => one.Parent is null ? $"/{one.Name}" : StepTo(one)));
 
-    /// <summary>The last step of such an expression.</summary>
+    /// <summary>Returns the XPath step that selects the element from its parent.</summary>
     public static string StepTo(XElement child) =>
         IdOf(child) is { } id ? $"/{child.Name}[@id='{id}']" : $"/{child.Name}";
 
-    /// <summary>Attributes are set; children are changed where they have the same name and id, else added.</summary>
+    /// <summary>Copies the attributes, merges the children that have the same name and ID, and adds the other
+    /// children.</summary>
     public static void Merge(XElement into, XElement given)
     {
         foreach (var attribute in given.Attributes())
@@ -186,13 +188,14 @@ internal static class CibEdit
         }
     }
 
-    /// <summary>The refusal for what is not there.</summary>
+    /// <summary>Returns the error for a missing element or section.</summary>
     public static ToolStep.Fail NotFound(XElement? given = null) => new(
         ExitCode.NoSuchObject, given is null
             ? "Call failed: No such device or address: name the section with -o, such as -o constraints"
             : $"Call failed: No such device or address: there is no {Shown(given)}");
 
-    /// <summary>Among these the one with the same name and id; without an id by its name alone.</summary>
+    /// <summary>Returns the candidate with the same name and ID as <paramref name="given"/>. Elements without an ID
+    /// match by name.</summary>
     public static XElement? Same(IEnumerable<XElement> among, XElement given) =>
         among.FirstOrDefault(element => element.Name == given.Name && IdOf(element) == IdOf(given));
 

@@ -6,14 +6,14 @@ using static Ha.Cli.CrmTools.OptionValue;
 
 namespace Ha.Cli.CrmTools;
 
-/// <summary>The difference between two documents, as crm_diff writes it and cibadmin --patch takes it: DRBD's handler
-/// changes a copy, and sends what it changed, which holds only where nothing else changed meanwhile. Source: the format
-/// that Pacemaker 2.1 writes ("diff", format 2).</summary>
+/// <summary>Creates and applies XML patches, as crm_diff writes them and cibadmin --patch reads them. DRBD's handler
+/// edits a copy of the CIB and submits the patch, which applies only if the CIB has not changed in the meantime. The
+/// format is Pacemaker 2.1's "diff", format 2.</summary>
 internal static class CibPatch
 {
     private static readonly string[] s_version = ["admin_epoch", "epoch", "num_updates"];
 
-    /// <summary>Options of crm_diff.</summary>
+    /// <summary>The options of crm_diff.</summary>
     public static readonly IReadOnlyList<ToolOption> Options =
     [
         new("original", 'o', Required), new("new", 'n', Required), new("original-string", 'O', Required),
@@ -21,7 +21,8 @@ internal static class CibPatch
         new("no-version", 'u', None), new("verbose", 'V', None),
     ];
 
-    /// <summary>crm_diff: what two files differ in, or one with a difference carried out.</summary>
+    /// <summary>Implements crm_diff: prints the patch between two files, or the result of applying a patch to a
+    /// file.</summary>
     public static ToolStep Diff(ToolOptions options, ToolScene scene)
     {
         if (scene.Given is not { Count: 2 } given)
@@ -46,7 +47,7 @@ internal static class CibPatch
             : new ToolStep.Say("");
     }
 
-    /// <summary>What differs, as an element; null for nothing.</summary>
+    /// <summary>Returns the patch that turns one document into the other; null if they are equal.</summary>
     public static XElement? Between(XElement before, XElement after)
     {
         var changes = new List<XElement>();
@@ -56,8 +57,9 @@ internal static class CibPatch
             new XElement("version", VersionOf("source", before), VersionOf("target", after)), changes);
     }
 
-    /// <summary>Carries a difference out.</summary>
-    /// <returns>Null, or why not: another version than the one that was compared, above all.</returns>
+    /// <summary>Applies a patch in place.</summary>
+    /// <returns>Null on success; otherwise the error, typically that the CIB version differs from the patch's source
+    /// version.</returns>
     public static ToolStep.Fail? Apply(XElement cib, XElement patch)
     {
         if (patch.Name != "diff" || patch.Attribute("format")?.Value != "2")

@@ -6,18 +6,19 @@ using Ha.Api;
 
 namespace Ha.Cli.CrmTools;
 
-/// <summary>cibadmin, to look: the information base as Pacemaker's XML, or what an XPath expression finds in it. Pure.
-/// Source: cibadmin(8), and the forms in which agents call it.</summary>
+/// <summary>Implements cibadmin --query: returns the CIB as Pacemaker XML, or the parts that an XPath expression
+/// selects. The functions have no side effects. Based on cibadmin(8) and on how agents call it.</summary>
 internal static class CibQuery
 {
-    /// <summary>A hundred times what looking for one attribute in a state of 10,000 operations takes.</summary>
+    /// <summary>The step limit for XPath: 100 times the cost of searching for one attribute in a status with 10,000
+    /// operations.</summary>
     public const long MostSteps = 50_000_000;
 
     private const int LongestPath = 4096;
 
-    /// <summary>The answer.</summary>
-    /// <param name="options">As given.</param>
-    /// <param name="text">The document.</param>
+    /// <summary>Runs the query.</summary>
+    /// <param name="options">The command-line options.</param>
+    /// <param name="text">The CIB XML.</param>
     public static ToolStep Ask(ToolOptions options, string text)
     {
         var path = options["xpath"] ?? (options["scope"] is { } scope && scope != "all" ? $"//{scope}" : null);
@@ -28,7 +29,7 @@ internal static class CibQuery
             : Find(text, path!);
     }
 
-    /// <summary>What an expression finds in a text, within a number of steps.</summary>
+    /// <summary>Returns the XML that an XPath expression selects, within a step limit.</summary>
     internal static ToolStep Find(string text, string path, long mostSteps = MostSteps) => Within(path, () =>
     {
         using var reader = XmlReader.Create(new StringReader(text));
@@ -38,7 +39,7 @@ internal static class CibQuery
         var elements = new List<string>();
         while (found is not null && found.MoveNext())
         {
-            // Of an attribute the element is shown that has it.
+            // If the match is an attribute, print the element that contains it.
             var one = found.Current!.Clone();
             if (one.NodeType == XPathNodeType.Attribute)
             {

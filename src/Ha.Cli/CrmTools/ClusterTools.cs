@@ -5,20 +5,20 @@ using static Ha.Cli.CrmTools.OptionValue;
 
 namespace Ha.Cli.CrmTools;
 
-/// <summary>Helper commands about nodes and resources: crm_node, crm_resource, crm_mon, pacemakerd. Pure. Sources:
-/// their manual pages, and the forms in which agents call them.</summary>
+/// <summary>Emulates the Pacemaker tools for nodes and resources: crm_node, crm_resource, crm_mon and pacemakerd. The
+/// functions have no side effects. Based on the man pages and on how agents call the tools.</summary>
 internal static class ClusterTools
 {
     private const int FailedPromoted = 9;
 
-    /// <summary>Options of crm_node.</summary>
+    /// <summary>The options of crm_node.</summary>
     public static readonly IReadOnlyList<ToolOption> NodeOptions =
     [
         new("name", 'n', None), new("list", 'l', None), new("partition", 'p', None), new("quorum", 'q', None),
         new("cluster-id", 'i', None), new("name-for-id", 'N', Required), new("verbose", 'V', None),
     ];
 
-    /// <summary>Options of crm_resource.</summary>
+    /// <summary>The options of crm_resource.</summary>
     public static readonly IReadOnlyList<ToolOption> ResourceOptions =
     [
         new("resource", 'r', Required), new("get-parameter", 'g', Required), new("set-parameter", 'p', Required),
@@ -29,7 +29,7 @@ internal static class ClusterTools
         new("list-operations", 'O', None), new("list-all-operations", 'o', None), new("fail", 'F', None),
     ];
 
-    /// <summary>Options of crm_mon.</summary>
+    /// <summary>The options of crm_mon.</summary>
     public static readonly IReadOnlyList<ToolOption> MonitorOptions =
     [
         new("one-shot", '1', None), new("as-xml", 'X', None), new("output-as", ' ', Required), new("inactive", 'r', None),
@@ -40,13 +40,13 @@ internal static class ClusterTools
         new("tickets", 'c', None),
     ];
 
-    /// <summary>Options of pacemakerd.</summary>
+    /// <summary>The options of pacemakerd.</summary>
     public static readonly IReadOnlyList<ToolOption> DaemonOptions =
     [
         new("version", '$', None), new("features", 'F', None),
     ];
 
-    /// <summary>crm_node.</summary>
+    /// <summary>Implements crm_node.</summary>
     public static ToolStep Node(ToolOptions options, ToolScene scene)
     {
         var asked = options.LastOf("list", "partition", "quorum", "name", "cluster-id", "name-for-id");
@@ -76,7 +76,7 @@ internal static class ClusterTools
         };
     }
 
-    /// <summary>crm_resource, as far as agents call it.</summary>
+    /// <summary>Implements the subset of crm_resource that agents use.</summary>
     public static ToolStep Resource(ToolOptions options, ToolScene scene)
     {
         if (options.Has("list-raw"))
@@ -149,7 +149,7 @@ internal static class ClusterTools
             : new ToolStep.Fail(ExitCode.Usage, "crm_resource is not asked for anything that it knows here");
     }
 
-    /// <summary>crm_mon, once and as XML: all that agents read.</summary>
+    /// <summary>Implements crm_mon with one-shot XML output, the only mode that agents use.</summary>
     public static ToolStep Monitor(ToolOptions options, ToolScene scene) => options.Has("daemonize")
         ? new ToolStep.Fail(
             ExitCode.Unknown, "no page is written in the background here (ClusterMon is not needed): see ha status --json")
@@ -157,13 +157,13 @@ internal static class ClusterTools
             ? new ToolStep.Say(MonitorXml.Of(scene, options.Has("as-xml")))
             : new ToolStep.Fail(ExitCode.Unknown, "for people there is ha status; for programs: crm_mon -1 --output-as=xml");
 
-    /// <summary>pacemakerd: its version alone.</summary>
+    /// <summary>Implements pacemakerd --version and --features.</summary>
     public static ToolStep Daemon(ToolOptions options, ToolScene scene) => options.Has("version") || options.Has("features")
         ? new ToolStep.Say($"Pacemaker {PacemakerLikeness.Version}"
             + (options.Has("features") ? $"\n Supporting v{PacemakerLikeness.FeatureSet}:" : ""))
         : new ToolStep.Fail(ExitCode.Unknown, "this is HaCluster: see ha run");
 
-    /// <summary>Nodes on which a resource (or an instance of it) runs.</summary>
+    /// <summary>Returns the nodes on which a resource, or an instance of it, is running.</summary>
     public static ValueList<string> RunningOn(Cib cib, string resource) => cib.Status.Nodes
         .Where(state => state.History.Any(history =>
             (history.ResourceId == resource || history.ResourceId.StartsWith(resource + ":", StringComparison.Ordinal))
@@ -171,7 +171,7 @@ internal static class ClusterTools
         .Select(state => state.Name)
         .ToValueList();
 
-    /// <summary>The role that the last answers of an agent say.</summary>
+    /// <summary>Returns the resource's role according to its last completed non-recurring operation.</summary>
     public static string RoleOf(ResourceHistory history)
     {
         var last = history.Entries
@@ -187,7 +187,7 @@ internal static class ClusterTools
         };
     }
 
-    /// <summary>True for a node that is a member.</summary>
+    /// <summary>True if the node is a cluster member and its daemon is not known to be down.</summary>
     public static bool IsMember(Cib cib, string node) =>
         cib.Status.Find(node) is { IsMember: true, IsProcessUp: not false };
 
@@ -198,7 +198,7 @@ internal static class ClusterTools
     {
         var sets = options.Has("meta") ? found.Meta : options.Has("utilization") ? found.Utilization : found.Parameters;
 
-        // A meta attribute of a clone counts for what is in it, where that says nothing.
+        // A child resource inherits the meta attributes of its clone or group, unless it sets them itself.
         var outer = options.Has("meta")
             ? scene.Cib.Configuration.Resources
                 .Where(resource => resource.Id != found.Id && ResourceTree.Of(resource).Contains(found))
@@ -210,7 +210,7 @@ internal static class ClusterTools
             : new ToolStep.Say(value);
     }
 
-    // Of a group or a clone it is where anything of it runs.
+    // Implements --locate. A group or clone counts as running on every node that runs one of its primitives.
     private static ToolStep Where(ToolOptions options, Cib cib, Resource resource)
     {
         var parts = ResourceTree.Of(resource).OfType<Primitive>().Select(one => one.Id).ToList();

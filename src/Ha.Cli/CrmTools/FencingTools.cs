@@ -6,11 +6,11 @@ using static Ha.Cli.CrmTools.OptionValue;
 
 namespace Ha.Cli.CrmTools;
 
-/// <summary>stonith_admin: agents and DRBD's handler have a node fenced with it, wait until it is, and ask what was
-/// fenced. Pure. Source: stonith_admin(8), and their calls.</summary>
+/// <summary>Emulates stonith_admin, which agents and DRBD's handler use to fence a node, wait for the result, and query
+/// the fencing history. The functions have no side effects. Based on stonith_admin(8) and on those callers.</summary>
 internal static class FencingTools
 {
-    /// <summary>Options of stonith_admin.</summary>
+    /// <summary>The options of stonith_admin.</summary>
     public static readonly IReadOnlyList<ToolOption> Options =
     [
         new("fence", 'F', Required), new("reboot", 'B', Required), new("unfence", 'U', Required),
@@ -20,7 +20,7 @@ internal static class FencingTools
         new("verbose", 'V', None), new("broadcast", 'b', None),
     ];
 
-    /// <summary>The answer, or what is to be changed.</summary>
+    /// <summary>Runs stonith_admin and returns its output or the change to make.</summary>
     public static ToolStep Decide(ToolOptions options, ToolScene scene)
     {
         var asked = options.LastOf("fence", "reboot", "unfence", "confirm", "history", "last", "list-registered");
@@ -93,7 +93,7 @@ internal static class FencingTools
         _ => "failed",
     };
 
-    /// <summary>Seconds of a number that may have an s behind it; 0 for none.</summary>
+    /// <summary>Parses a number of seconds with an optional "s" suffix; 0 if the text is missing or invalid.</summary>
     public static long Seconds(string? text) =>
         long.TryParse((text ?? "").TrimEnd('s'), NumberStyles.None, CultureInfo.InvariantCulture, out var seconds) ? seconds : 0;
 }

@@ -7,18 +7,18 @@ using Ha.Policy;
 
 namespace Ha.Cli.CrmTools;
 
-/// <summary>The cluster as crm_mon shows it to programs: nodes and resources, one element a line, since agents look for
-/// lines. Source: crm_mon(8), --output-as=xml.</summary>
+/// <summary>Formats the cluster status like <c>crm_mon --output-as=xml</c>; see crm_mon(8). Each element is on its own
+/// line, because agents parse the output line by line.</summary>
 internal static class MonitorXml
 {
-    // A writer of text would name the encoding that texts have in memory.
+    // Written by hand, because an XmlWriter on a StringBuilder would declare the encoding as UTF-16.
     private const string Declaration = "<?xml version=\"1.0\"?>\n";
 
     private static readonly XmlWriterSettings s_settings = new() { Indent = true, OmitXmlDeclaration = true };
 
-    /// <summary>The text.</summary>
-    /// <param name="scene">What is known.</param>
-    /// <param name="isOld">Wanted by the old option, whose first element has another name.</param>
+    /// <summary>Returns the XML text.</summary>
+    /// <param name="scene">The cluster state.</param>
+    /// <param name="isOld">True for the legacy --as-xml format, whose root element is crm_mon.</param>
     public static string Of(ToolScene scene, bool isOld)
     {
         var text = new StringBuilder(Declaration);
@@ -70,7 +70,7 @@ internal static class MonitorXml
         return text.ToString();
     }
 
-    // DRBD's handler looks in the line of the coordinator whether there is quorum.
+    // DRBD's handler reads the quorum state from the current_dc line.
     private static void WriteSummary(XmlWriter xml, ToolScene scene)
     {
         var options = scene.Cib.Configuration;
@@ -162,7 +162,8 @@ internal static class MonitorXml
         }
     }
 
-    // By what its agent said last: others follow no primary that has failed, and it may run again since a failure.
+    // Uses only the latest result, since the resource may have recovered after an earlier failure. Agents check this
+    // flag to avoid replicating from a failed primary.
     private static bool HasFailed(ResourceHistory history) => history.Entries
         .Where(entry => entry.Status != OperationStatus.Pending && entry.Operation != "notify"
             && !entry.Id.EndsWith("_last_failure_0", StringComparison.Ordinal))

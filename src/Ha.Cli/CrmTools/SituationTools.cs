@@ -7,14 +7,15 @@ using static Ha.Cli.CrmTools.OptionValue;
 
 namespace Ha.Cli.CrmTools;
 
-/// <summary>Helper commands that tell what goes on: crm_simulate, crmadmin, and the operations that
-/// crm_resource lists. Pure. Source: the lines that azure-events-az cuts words out of.</summary>
+/// <summary>Emulates the Pacemaker tools that report cluster activity: crm_simulate, crmadmin and crm_resource
+/// --list-operations. The functions have no side effects. The output matches what the azure-events-az agent
+/// parses.</summary>
 internal static class SituationTools
 {
     private const string ScoresTitle = "Assignment Scores:";
     private const string SummaryTitle = "Transition Summary:";
 
-    /// <summary>Options of crm_simulate.</summary>
+    /// <summary>The options of crm_simulate.</summary>
     public static readonly IReadOnlyList<ToolOption> SimulateOptions =
     [
         new("live-check", 'L', None), new("show-scores", 's', None), new("quiet", 'Q', None),
@@ -23,15 +24,16 @@ internal static class SituationTools
         new("ticket-revoke", 'r', Required), new("save-output", 'O', Required),
     ];
 
-    /// <summary>Options of crmadmin.</summary>
+    /// <summary>The options of crmadmin.</summary>
     public static readonly IReadOnlyList<ToolOption> AdminOptions =
     [
         new("dc_lookup", 'D', None), new("status", 'S', Required), new("nodes", 'N', None), new("version", '$', None),
         new("quiet", 'q', None), new("timeout", 't', Required), new("verbose", 'V', None), new("bash-export", 'B', None),
     ];
 
-    /// <summary>crm_simulate: what the running cluster is about to do, and would do with a ticket. Booth names a file
-    /// for the state after it, and reads the text alone: no file is written.</summary>
+    /// <summary>Implements crm_simulate -L: shows the pending transition of the live cluster, optionally with tickets
+    /// granted or revoked. The --save-output option is accepted but writes no file, because booth passes it and reads
+    /// only stdout.</summary>
     public static ToolStep Simulate(ToolOptions options, ToolScene scene)
     {
         if (!options.Has("live-check"))
@@ -64,7 +66,8 @@ internal static class SituationTools
             .TrimEnd());
     }
 
-    /// <summary>crmadmin: who coordinates, and whether a node's program answers.</summary>
+    /// <summary>Implements crmadmin: reports the coordinator (DC), the node list, or whether a node's daemon is
+    /// up.</summary>
     public static ToolStep Admin(ToolOptions options, ToolScene scene)
     {
         if (options.Has("version"))
@@ -80,7 +83,7 @@ internal static class SituationTools
 
         if (options["status"] is { } asked)
         {
-            // DRBD's handler takes a node for reachable by the last word.
+            // DRBD's handler treats the node as reachable if the line ends in "ok".
             return ClusterTools.IsMember(scene.Cib, asked)
                 ? new ToolStep.Say(
                     $"Controller on {asked} in state {(scene.Cib.FindCoordinator()?.Name == asked ? "S_IDLE" : "S_NOT_DC")}: ok")
@@ -97,12 +100,12 @@ internal static class SituationTools
             : new ToolStep.Say(options.Has("quiet") ? name : $"Designated Controller is: {name}");
     }
 
-    /// <summary>crm_resource --list-operations. The last word of a line says whether the operation is under way: agents
-    /// wait until none is "pending".</summary>
-    /// <param name="scene">What is known.</param>
-    /// <param name="resource">Of this one alone; null for all.</param>
-    /// <param name="node">On this one alone; null for all.</param>
-    /// <param name="isAll">Also those of resources that are stopped there.</param>
+    /// <summary>Implements crm_resource --list-operations. Each line ends with the operation's status, and agents wait
+    /// until no line ends in "pending".</summary>
+    /// <param name="scene">The cluster state.</param>
+    /// <param name="resource">The resource to list; null for all.</param>
+    /// <param name="node">The node to list; null for all.</param>
+    /// <param name="isAll">True to include resources that are stopped on the node.</param>
     public static ToolStep Operations(ToolScene scene, string? resource, string? node, bool isAll) =>
         new ToolStep.Say(string.Join('\n', scene.Cib.Status.Nodes
             .Where(state => node is null || state.Name == node)

@@ -6,14 +6,14 @@ using static Ha.Cli.CrmTools.OptionValue;
 
 namespace Ha.Cli.CrmTools;
 
-/// <summary>crm_ticket: what booth calls to grant a ticket to this site and to take it back, with what it keeps beside.
-/// Pure. Source: crm_ticket(8), and the calls of booth.</summary>
+/// <summary>Emulates crm_ticket, which booth calls to grant and revoke this site's tickets and to store ticket
+/// attributes. The functions have no side effects. Based on crm_ticket(8) and on booth's calls.</summary>
 internal static class TicketTools
 {
     private const int NotWithoutForce = 4;
     private const string Reason = "crm_ticket";
 
-    /// <summary>Options of crm_ticket.</summary>
+    /// <summary>The options of crm_ticket.</summary>
     public static readonly IReadOnlyList<ToolOption> Options =
     [
         new("info", 'l', None), new("details", 'L', None), new("raw", 'w', None), new("query-xml", 'q', None),
@@ -24,7 +24,7 @@ internal static class TicketTools
         new("verbose", 'V', None),
     ];
 
-    /// <summary>The answer, or what is to be changed.</summary>
+    /// <summary>Runs crm_ticket and returns its output or the change to make.</summary>
     public static ToolStep Decide(ToolOptions options, ToolScene scene)
     {
         var id = options["ticket"];
@@ -77,7 +77,8 @@ internal static class TicketTools
         };
     }
 
-    // In the order of the command line: booth grants a ticket and notes its owner and its end in one call.
+    // Processes the options in command-line order, because booth grants a ticket and sets its owner and expiry in one
+    // call.
     private static List<NameValue> ChangesOf(ToolOptions options, long now)
     {
         var changes = new List<NameValue>();

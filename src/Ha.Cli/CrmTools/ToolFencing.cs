@@ -4,20 +4,22 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Cli.CrmTools;
 
-/// <summary>Has a node fenced, and waits for the end of it: who asked goes on as if the node were harmless.</summary>
+/// <summary>Submits a fencing request for stonith_admin and waits for its result. Waiting is essential, because after a
+/// success the caller assumes that the node is fenced.</summary>
 internal static class ToolFencing
 {
     private const long UsualSeconds = 120;
     private static readonly TimeSpan s_look = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>True for a command that may take longer than a request to the node.</summary>
+    /// <summary>True for a fencing command, which may take longer than the timeout of a request to the
+    /// daemon.</summary>
     public static bool IsLong(string name, ToolOptions options) =>
         name == "stonith_admin" && (options.Has("fence") || options.Has("reboot") || options.Has("unfence"));
 
-    /// <summary>Asks, and waits.</summary>
-    /// <param name="client">The node.</param>
-    /// <param name="step">What is asked for.</param>
-    /// <param name="seconds">How long at most; 0 for the usual time.</param>
+    /// <summary>Submits the request and polls until fencing succeeds, fails or times out.</summary>
+    /// <param name="client">The client for the local daemon.</param>
+    /// <param name="step">The fencing request.</param>
+    /// <param name="seconds">The timeout in seconds; 0 for the default.</param>
     public static async Task<ToolStep> Carry(NodeClient client, ToolStep.Fencing step, long seconds)
     {
         if (step.Wanted is { } wanted)

@@ -5,8 +5,9 @@ using Ha.InformationBase.Xml;
 
 namespace Ha.Cli.CrmTools;
 
-/// <summary>Files of a helper command: those that its options name, and the one of CIB_file, on which it works instead
-/// of the cluster. They are read with the rights of whoever calls, so never by the node.</summary>
+/// <summary>Handles the files of the emulated Pacemaker tools: those named by options, and CIB_file, which makes a tool
+/// work on a file instead of the cluster. They must be accessed with the caller's permissions, and so never by the
+/// daemon.</summary>
 internal static class ToolFiles
 {
     private const string FileVariable = "CIB_file";
@@ -14,13 +15,13 @@ internal static class ToolFiles
 
     private static readonly string[] s_named = ["original", "original-string", "new", "new-string", "patch"];
 
-    /// <summary>True for a command that needs files of whoever calls it.</summary>
+    /// <summary>True if the command reads files or standard input of the caller.</summary>
     public static bool AreNeeded(string name, ToolOptions options) =>
         name == "crm_diff" || (name == "cibadmin" && (options.Has("xml-file") || options.Has("xml-pipe")));
 
-    /// <summary>Reads them.</summary>
-    /// <returns>The texts that options name, the scene that CIB_file gives (null without it), or why it cannot be.
-    /// </returns>
+    /// <summary>Reads the command's input files.</summary>
+    /// <returns>The inputs named by options, the context built from CIB_file (null if it is not set), and an error
+    /// (null on success).</returns>
     public static (ValueList<string>? Given, ToolScene? File, ToolStep? Trouble) Read(string name, ToolOptions options)
     {
         try
@@ -43,7 +44,8 @@ internal static class ToolFiles
         }
     }
 
-    /// <summary>Puts the new text into the file of CIB_file.</summary>
+    /// <summary>Writes the edited XML to CIB_file if the step asks for that, and rejects cluster changes. Other steps
+    /// are returned unchanged.</summary>
     public static ToolStep Write(ToolStep step)
     {
         switch (step)

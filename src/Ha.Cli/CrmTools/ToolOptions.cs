@@ -2,55 +2,54 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Ha.Cli.CrmTools;
 
-/// <summary>One option of a helper command.</summary>
-/// <param name="Name">Its long name, without dashes.</param>
-/// <param name="Letter">Its short name; a blank for none.</param>
-/// <param name="Value">Whether it takes a value.</param>
+/// <summary>A command-line option of an emulated Pacemaker tool.</summary>
+/// <param name="Name">The long name, without dashes.</param>
+/// <param name="Letter">The short name; a space for none.</param>
+/// <param name="Value">Whether the option takes a value.</param>
 internal sealed record ToolOption(string Name, char Letter, OptionValue Value);
 
 /// <summary>Whether an option takes a value.</summary>
 internal enum OptionValue
 {
-    /// <summary>It takes none.</summary>
+    /// <summary>The option takes no value.</summary>
     None,
 
-    /// <summary>It takes one, in the same word or the next.</summary>
+    /// <summary>The option requires a value, attached or as the next argument.</summary>
     Required,
 
-    /// <summary>It may take one: of a long name after an equals sign, of a letter in the same word, or the next word
-    /// where that does not begin with a dash.</summary>
+    /// <summary>The value is optional. It may be attached (--name=value or -nvalue), or be the next argument if that
+    /// does not start with a dash.</summary>
     Optional,
 }
 
-/// <summary>The options that a helper command was called with, as getopt_long reads them: letters may stand together,
-/// and long names may be cut where they stay unique.</summary>
+/// <summary>The parsed options of an emulated Pacemaker tool. As with getopt_long, short options may be combined and
+/// long options may be abbreviated to a unique prefix.</summary>
 internal sealed class ToolOptions
 {
     private readonly Dictionary<string, string> _values = new(StringComparer.Ordinal);
 
-    // In the order of the command line, each as often as it was given.
     private readonly List<(string Name, string Value)> _given = [];
 
     private ToolOptions()
     {
     }
 
-    /// <summary>True when the option was given.</summary>
+    /// <summary>True if the option was given.</summary>
     public bool Has(string name) => _values.ContainsKey(name);
 
-    /// <summary>All of them in the order of the command line, each as often as it was given.</summary>
+    /// <summary>All options in command-line order, including repeats.</summary>
     public IReadOnlyList<(string Name, string Value)> All => _given;
 
-    /// <summary>The value of an option; null when it was not given.</summary>
+    /// <summary>Returns an option's last value; null if the option was not given.</summary>
     public string? this[string name] => _values.GetValueOrDefault(name);
 
-    /// <summary>The one of these that was given last; null for none. Of several questions Pacemaker's commands answer
-    /// the last.</summary>
+    /// <summary>Returns whichever of the named options was given last; null for none. Pacemaker's tools likewise run
+    /// the last of several commands.</summary>
     public string? LastOf(params IReadOnlyList<string> names) =>
         _given.FindLast(one => names.Contains(one.Name, StringComparer.Ordinal)).Name;
 
-    /// <summary>Reads a command line.</summary>
-    /// <returns>False, with the reason, for what the command does not know.</returns>
+    /// <summary>Parses a command line.</summary>
+    /// <returns>False, with the reason, for an unknown option, a missing value or a stray argument.</returns>
     public static bool TryParse(
         IReadOnlyList<string> words, IReadOnlyList<ToolOption> known, [NotNullWhen(true)] out ToolOptions? options,
         out string error)

@@ -3,47 +3,49 @@ using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Cli.CrmTools;
 
-/// <summary>What a helper command comes to: a closed family.</summary>
+/// <summary>The outcome of an emulated Pacemaker tool: the output to print or the effect to perform. The nested records
+/// are the only cases.</summary>
 internal abstract record ToolStep
 {
     private ToolStep()
     {
     }
 
-    /// <summary>Print this and end well, or with the code that says what was found.</summary>
+    /// <summary>Prints the text and exits with <see cref="Code"/>.</summary>
     public sealed record Say(string Text) : ToolStep
     {
-        /// <summary>How it ends.</summary>
+        /// <summary>The exit status; 0 unless it conveys a result, as with crm_diff.</summary>
         public int Code { get; init; }
     }
 
-    /// <summary>Put this into the cluster's log, and end well when it is committed.</summary>
+    /// <summary>Submits a change to the replicated log, and succeeds once it is committed.</summary>
     public sealed record Change(CibChange Wanted) : ToolStep;
 
-    /// <summary>Put this into the file that CIB_file names, and end well.</summary>
+    /// <summary>Writes the text to the file named by CIB_file.</summary>
     public sealed record Rewrite(string Text) : ToolStep;
 
-    /// <summary>Put this into the log, null where somebody asked before, and end when the fencing request with this id
-    /// is over.</summary>
+    /// <summary>Submits a fencing request and waits until the request with this ID completes. <c>Wanted</c> is null if
+    /// the request is already pending.</summary>
     public sealed record Fencing(CibChange? Wanted, string Id) : ToolStep;
 
-    /// <summary>Let a node attribute change, with those of other nodes, after a delay; with none at once, and whatever
-    /// waited is forgotten.</summary>
+    /// <summary>Changes a node attribute after a dampening delay, together with the pending changes of other nodes.
+    /// With a delay of 0, changes it at once and discards any pending value.</summary>
     /// <param name="Node">The node.</param>
-    /// <param name="Name">The attribute.</param>
-    /// <param name="Value">Null to remove it.</param>
-    /// <param name="Seconds">The delay.</param>
+    /// <param name="Name">The attribute's name.</param>
+    /// <param name="Value">The new value; null to delete the attribute.</param>
+    /// <param name="Seconds">The delay in seconds.</param>
     public sealed record Dampen(string Node, string Name, string? Value, long Seconds) : ToolStep;
 
-    /// <summary>Complain, and end with this exit code of Pacemaker's.</summary>
+    /// <summary>Prints an error and exits with the given Pacemaker exit status.</summary>
     public sealed record Fail(int ExitCode, string Text) : ToolStep;
 }
 
-/// <summary>What a helper command knows when it decides.</summary>
+/// <summary>The inputs of an emulated Pacemaker tool, other than its options.</summary>
 /// <param name="Cib">The committed state.</param>
-/// <param name="Node">The node that it runs on.</param>
-/// <param name="HasQuorum">The node is in an active epoch, or would have the votes for one.</param>
-/// <param name="Resource">The resource (instance) whose agent calls it; null where none does.</param>
+/// <param name="Node">The name of the local node.</param>
+/// <param name="HasQuorum">True if the node is in an active epoch or has enough votes to form one.</param>
+/// <param name="Resource">The resource instance whose agent is calling the tool; null if the caller is not an
+/// agent.</param>
 internal sealed record ToolScene(Cib Cib, string Node, bool HasQuorum, string? Resource)
 {
     /// <summary>Returns the built-in agents, whose rules a new configuration must pass before cibadmin sends it to the
@@ -51,14 +53,13 @@ internal sealed record ToolScene(Cib Cib, string Node, bool HasQuorum, string? R
     public Func<AgentCatalog> Agents { get; init; } =
         static () => throw new InvalidOperationException("the tool was not given the built-in agents");
 
-    /// <summary>Seconds since 1970.</summary>
+    /// <summary>The current Unix time in seconds.</summary>
     public long Now { get; init; }
 
-    /// <summary>The text of the file that CIB_file names: the command is about it, and not about the cluster. Null
-    /// where none is named.</summary>
+    /// <summary>The content of CIB_file, on which the tool works instead of the cluster; null if the variable is not
+    /// set.</summary>
     public string? FileText { get; init; }
 
-    /// <summary>What --xml-file and --xml-pipe name, or other files of the command; null where there are none.
-    /// </summary>
+    /// <summary>The contents of the input files, such as --xml-file or --xml-pipe; null if there are none.</summary>
     public ValueList<string>? Given { get; init; }
 }

@@ -7,8 +7,8 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Cli.Text;
 
-/// <summary>One frame of a capture as one JSON object: what its headers say, and for VRRP every field, also where it is
-/// no advert by its form.</summary>
+/// <summary>Writes a captured frame as JSON: its header fields and, for VRRP, every field, even if the advertisement is
+/// malformed.</summary>
 internal static class CapturedFrameView
 {
     private const byte AuthenticationHeader = 51;
@@ -18,9 +18,9 @@ internal static class CapturedFrameView
     private const byte CarpDigestWords = 7;
     private const int AuthenticationFixedBytes = 12;
 
-    /// <summary>Writes the fields of a frame into an object that is begun.</summary>
-    /// <returns>Where its VRRP message is, by IP itself or behind an authentication header; an empty span for none.
-    /// </returns>
+    /// <summary>Writes a frame's fields into an open JSON object.</summary>
+    /// <returns>The VRRP message, found directly in the IP payload or after an authentication header; empty if there is
+    /// none.</returns>
     public static ReadOnlySpan<byte> Write(
         Utf8JsonWriter json, in CapturedFrame at, ReadOnlySpan<byte> frame, LinkType link, out FrameParts parts)
     {
@@ -136,7 +136,8 @@ internal static class CapturedFrameView
         json.WriteBoolean("gratuitous", arp.Slice(14, 4).SequenceEqual(arp.Slice(24, 4)));
     }
 
-    // Version 2, type 1, and a count whose message would be longer: with these lengths it can be nothing else.
+    // CARP shares VRRP's protocol number. Read as VRRPv2 type 1, its address count of 7 would need more than 36 bytes,
+    // so this combination identifies CARP.
     private static bool IsCarp(ReadOnlySpan<byte> payload) =>
         payload.Length == CarpBytes && payload[0] == 0x21 && payload[3] == CarpDigestWords;
 

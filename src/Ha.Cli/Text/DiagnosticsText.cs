@@ -8,8 +8,9 @@ namespace Ha.Cli.Text;
 /// <summary>Prints the errors and warnings of a configuration file, each with its source line.</summary>
 internal static class DiagnosticsText
 {
-    /// <summary>Prints diagnostics for whoever asked: each with its line of text, then, with <paramref name="always"/>,
-    /// how many; for programs one JSON object, with <paramref name="always"/>.</summary>
+    /// <summary>Prints diagnostics. Text mode shows each with its source line, and a summary if
+    /// <paramref name="always"/> is true. JSON mode prints one object, and only if <paramref name="always"/> is
+    /// true.</summary>
     public static void Print(
         Invocation call, string path, IReadOnlyList<Diagnostic> diagnostics, bool always, string next = "")
     {

@@ -5,15 +5,15 @@ using Ha.Hocon;
 
 namespace Ha.Cli.Text;
 
-/// <summary>`ha events` for people: one line an event.</summary>
+/// <summary>Formats the output of <c>ha events</c> as text, with one line for each event.</summary>
 internal static class EventsText
 {
     private const int DateLength = 10;
 
-    /// <summary>The lines.</summary>
+    /// <summary>Formats events.</summary>
     /// <param name="events">The events.</param>
-    /// <param name="withCause">Say what caused each.</param>
-    /// <param name="today">The time of day now: an event of another day has its date, and its time's zone.</param>
+    /// <param name="withCause">True to append each event's cause.</param>
+    /// <param name="today">The current time. Events from other days also show their date and time zone.</param>
     public static string Of(EventsReply events, bool withCause, DateTimeOffset today)
     {
         var text = new StringBuilder();
@@ -24,7 +24,7 @@ internal static class EventsText
                 : item.At.StartsWith(date, StringComparison.Ordinal) ? item.At.Substring(DateLength + 1, 12)
                 : $"{item.At[..DateLength]} {item.At[(DateLength + 1)..]}";
             var line = string.Create(CultureInfo.InvariantCulture, $"{time}  {item.Transition,-6} {item.Kind,-8} {item.Text}");
-            // One event is one line, whatever its texts hold.
+            // Keep each event on one line, even if its text contains line breaks.
             text.Append(PlainText.Line(withCause && item.Cause.Length > 0 ? $"{line,-80} ← {item.Cause}" : line))
                 .Append('\n');
         }

@@ -6,13 +6,12 @@ using Ha.Resources.Database.Workload;
 
 namespace Ha.Cli.Text;
 
-/// <summary>What a test of a failover found, for programs and for people.</summary>
+/// <summary>Builds the result of <c>ha test failover</c>, as a JSON reply and as text.</summary>
 internal static class FailoverText
 {
-    /// <summary>How many findings of a kind are named.</summary>
+    /// <summary>The maximum number of findings listed for each kind.</summary>
     private const int MaxNamed = 10;
 
-    /// <summary>The view.</summary>
     public static FailoverReply Of(WorkloadHistory history, WorkloadVerdict verdict, int? runExitCode) => new()
     {
         Good = verdict.IsGood,
@@ -42,7 +41,6 @@ internal static class FailoverText
         RunExitCode = runExitCode,
     };
 
-    /// <summary>The text.</summary>
     public static string Text(FailoverReply reply)
     {
         var text = new StringBuilder();

@@ -4,10 +4,10 @@ using Ha.Api.Replies;
 
 namespace Ha.Cli.Text;
 
-/// <summary>Fencing for people: the answer first, then the table, then what to do.</summary>
+/// <summary>Formats the output of the <c>ha fence</c> commands as text.</summary>
 internal static class FenceText
 {
-    /// <summary>How each node is made harmless.</summary>
+    /// <summary>Formats the fencing methods of each node.</summary>
     public static string Targets(FenceTargetsReply reply)
     {
         var text = new StringBuilder();
@@ -32,7 +32,7 @@ internal static class FenceText
         return text.Append(reply.Covered ? "Does it work: ha fence test\n" : "").ToString();
     }
 
-    /// <summary>The levels.</summary>
+    /// <summary>Formats the fencing levels.</summary>
     public static string Levels(FenceLevelsReply reply)
     {
         var text = new StringBuilder();
@@ -52,7 +52,7 @@ internal static class FenceText
         return text.ToString();
     }
 
-    /// <summary>What was fenced.</summary>
+    /// <summary>Formats the fencing history.</summary>
     public static string History(FenceHistoryReply reply)
     {
         if (reply.Records.Count == 0)
@@ -75,7 +75,7 @@ internal static class FenceText
         return text.ToString();
     }
 
-    /// <summary>What the devices answered.</summary>
+    /// <summary>Formats the results of the device test.</summary>
     public static string Test(FenceTestReply reply)
     {
         var text = new StringBuilder();

@@ -4,10 +4,9 @@ using Ha.Api.Replies;
 
 namespace Ha.Cli.Text;
 
-/// <summary>A preview for people.</summary>
+/// <summary>Formats a dry run's result as text.</summary>
 internal static class PreviewText
 {
-    /// <summary>The text.</summary>
     public static string Of(PlanReply plan)
     {
         var text = new StringBuilder();

@@ -6,8 +6,7 @@ using Ha.Simulation.Rehearsal;
 
 namespace Ha.Cli.Text;
 
-/// <summary>What a rehearsal found, as one page of HTML with its pictures in it: nothing is loaded from anywhere.
-/// </summary>
+/// <summary>Renders a failure simulation report as a self-contained HTML page with inline charts.</summary>
 internal static class RehearsalPage
 {
     private const string Style = """
@@ -35,9 +34,9 @@ internal static class RehearsalPage
         summary { cursor: pointer; color: var(--soft); }
         """;
 
-    /// <summary>The page.</summary>
-    /// <param name="path">The cluster file.</param>
-    /// <param name="report">The report. Its worst run is run again for its picture.</param>
+    /// <summary>Returns the HTML.</summary>
+    /// <param name="path">The configuration file.</param>
+    /// <param name="report">The report. Its worst run is simulated again to draw the timeline.</param>
     public static string Render(string path, RehearsalReport report)
     {
         var html = new StringBuilder();
@@ -66,7 +65,7 @@ internal static class RehearsalPage
         return html.AppendLine("</body></html>").ToString();
     }
 
-    /// <summary>A text from outside, as text.</summary>
+    /// <summary>HTML-encodes untrusted text.</summary>
     internal static string Text(string text) => WebUtility.HtmlEncode(text);
 
     private static void Advise(StringBuilder html, ValueList<Advice> advice)

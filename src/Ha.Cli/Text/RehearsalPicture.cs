@@ -5,7 +5,7 @@ using Ha.Simulation.Rehearsal;
 
 namespace Ha.Cli.Text;
 
-/// <summary>Pictures of a rehearsal, as SVG.</summary>
+/// <summary>Draws the SVG charts of a failure simulation report.</summary>
 internal static class RehearsalPicture
 {
     private const int Width = 960;
@@ -13,10 +13,11 @@ internal static class RehearsalPicture
     private const int Right = 170;
     private const int Row = 30;
 
-    // Told apart by people who see colours differently; red is kept for what is down. Every bar has its name, too.
+    // A colorblind-safe palette. Red is reserved for outages, and every bar also has a text label.
     private static readonly string[] s_hues = ["#4269d0", "#e0a100", "#2f9e5c", "#5fb8ac", "#9460dd", "#7fa6ef", "#9c6b4e"];
 
-    /// <summary>One bar for each kind of fault: the median dark, the worst light, and how many were lost.</summary>
+    /// <summary>Draws a bar for each fault kind: the median outage (dark), the worst outage (light) and the number of
+    /// runs without recovery.</summary>
     public static string Bars(ValueList<OutageSummary> rows)
     {
         var most = Math.Max(1, rows.IsEmpty ? 1 : rows.Max(row => row.Worst.TotalSeconds));
@@ -47,7 +48,7 @@ internal static class RehearsalPicture
         return svg.AppendLine("</svg>").ToString();
     }
 
-    /// <summary>One lane for each node and each resource: where what was, from just before the fault on.</summary>
+    /// <summary>Draws a timeline with a lane for each node and resource, starting shortly before the fault.</summary>
     public static string Timeline(RehearsalSubject subject, ValueList<RehearsalSpan> spans, TimeSpan faultAt)
     {
         var from = faultAt - TimeSpan.FromSeconds(5);
@@ -118,7 +119,7 @@ internal static class RehearsalPicture
     private static void Write(StringBuilder svg, FormattableString line) =>
         svg.AppendLine(FormattableString.Invariant(line));
 
-    // About eight lines, at round numbers.
+    // Picks a round step that gives about eight grid lines.
     private static double StepOf(double most)
     {
         var rough = most / 8;

@@ -6,13 +6,13 @@ using Ha.Simulation.Rehearsal;
 
 namespace Ha.Cli.Text;
 
-/// <summary>What a rehearsal found, for people at a terminal.</summary>
+/// <summary>Formats a failure simulation report as text for the terminal.</summary>
 internal static class RehearsalText
 {
-    /// <summary>The whole report.</summary>
-    /// <param name="path">The cluster file.</param>
+    /// <summary>Formats the whole report.</summary>
+    /// <param name="path">The configuration file.</param>
     /// <param name="report">The report.</param>
-    /// <param name="took">How long the rehearsal itself took.</param>
+    /// <param name="took">The real time that the simulation took.</param>
     public static string Render(string path, RehearsalReport report, TimeSpan took)
     {
         var text = new StringBuilder();
@@ -39,7 +39,7 @@ internal static class RehearsalText
         return text.ToString();
     }
 
-    /// <summary>One run, told.</summary>
+    /// <summary>Formats the timeline and outcome of a single run.</summary>
     public static string Render(RehearsalRunReply reply, RehearsalOutcome outcome)
     {
         var text = new StringBuilder();
@@ -59,7 +59,7 @@ internal static class RehearsalText
         return text.ToString();
     }
 
-    /// <summary>A length of time in as few letters as say enough.</summary>
+    /// <summary>Formats a duration compactly, with less precision for longer ones.</summary>
     public static string Show(TimeSpan time) => time.TotalSeconds switch
     {
         0 => "none",

@@ -5,10 +5,9 @@ using Ha.Hocon;
 
 namespace Ha.Cli.Text;
 
-/// <summary>`ha history` for people: one line a revision, the newest first.</summary>
+/// <summary>Formats the output of <c>ha history</c> as text, with one line for each revision, newest first.</summary>
 internal static class RevisionsText
 {
-    /// <summary>The lines.</summary>
     public static string Of(RevisionsReply reply)
     {
         if (reply.Revisions.Count == 0)

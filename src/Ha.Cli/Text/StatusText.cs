@@ -4,12 +4,12 @@ using Ha.Api.Replies;
 
 namespace Ha.Cli.Text;
 
-/// <summary>`ha status` for people: the state first, then what to do, then the tables.</summary>
+/// <summary>Formats the output of <c>ha status</c> as text: the overall state, then problems with suggested commands,
+/// then the node and resource tables.</summary>
 internal static class StatusText
 {
     private const int NameWidth = 22;
 
-    /// <summary>The whole text.</summary>
     public static string Of(StatusReply status)
     {
         var text = new StringBuilder();
@@ -30,14 +30,14 @@ internal static class StatusText
         return text.ToString();
     }
 
-    /// <summary>The text with its state in colour.</summary>
+    /// <summary>Adds color to the overall state in the formatted text.</summary>
     public static string Paint(string text, string state)
     {
         var at = text.IndexOf($"  {state}   ", StringComparison.Ordinal);
         return at < 0 ? text : $"{text[..(at + 2)]}{Painted(state)}{text[(at + 2 + state.Length)..]}";
     }
 
-    /// <summary>One line for monitoring systems.</summary>
+    /// <summary>Formats a one-line summary with performance data, in the style of a Nagios plugin.</summary>
     public static string OneLine(StatusReply status)
     {
         var worst = status.Attention.Count > 0 ? $" - {status.Attention[0].Text}" : "";
@@ -100,7 +100,7 @@ internal static class StatusText
         }
     }
 
-    /// <summary>A length of time in its two largest units at most: 22 min, 3 h, 2 d.</summary>
+    /// <summary>Formats a duration in a single unit, such as 22 min, 3 h or 2 d.</summary>
     public static string Since(long? seconds) => seconds switch
     {
         null => "",

@@ -2,11 +2,10 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Cli.Text;
 
-/// <summary>Verdicts as `ha vrrp decode` prints them: accept, accept+log:WHAT, accept (trailing ignored),
+/// <summary>Formats verdicts for <c>ha vrrp decode</c>: accept, accept+log:WHAT, accept (trailing ignored) or
 /// discard:WHY.</summary>
 internal static class VerdictText
 {
-    /// <summary>The text.</summary>
     public static string Of(in VrrpVerdict verdict)
     {
         if (!verdict.IsAccepted)

@@ -5,10 +5,10 @@ using Ha.Api.Views;
 
 namespace Ha.Cli.Text;
 
-/// <summary>`ha why` for people: the answer, the causes, the scores, what happened, what helps.</summary>
+/// <summary>Formats the output of <c>ha why</c> as text: the answer, causes, scores, planned actions, recent events and
+/// suggested commands.</summary>
 internal static class WhyText
 {
-    /// <summary>The whole text.</summary>
     public static string Of(WhyReply why)
     {
         var text = new StringBuilder();

@@ -8,17 +8,17 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Engine.Membership;
 
-/// <summary>This program's membership in Akka.Cluster, in an actor system of its own, which starts anew when it has to
-/// join another cluster.</summary>
+/// <summary>This daemon's membership in Akka.Cluster. It runs in a separate actor system, which is restarted when the
+/// daemon must join a different Akka cluster.</summary>
 internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
 {
-    /// <summary>The name of all actor systems that are members.</summary>
+    /// <summary>The actor system name, which all members share.</summary>
     public const string SystemName = "ha";
 
     private const string Refusing = "Ha.Actors.Runtime.RefusingSerializer, Ha.Actors";
 
-    // Who is lost is told by greetings, so Akka's own signs of life can be few. It downs nobody by itself, and no call
-    // of anybody reaches other actors than those of the cluster.
+    // The engine's own heartbeats detect failures, so Akka's heartbeats can be infrequent. Automatic downing is off,
+    // and untrusted mode lets remote messages reach only Akka's cluster actors.
     private static readonly Config s_config = ConfigurationFactory.ParseString(
         $$"""
         akka {
@@ -75,11 +75,12 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
     private uint _starts;
     private bool _isStopping;
 
-    /// <summary>Begins to join.</summary>
-    /// <param name="self">This program.</param>
-    /// <param name="nodes">The nodes of the cluster.</param>
-    /// <param name="send">Says something to a program, or to all; false when there is no way.</param>
-    /// <param name="onMembers">Told the members, this program among them.</param>
+    /// <summary>Starts joining the cluster.</summary>
+    /// <param name="self">This daemon.</param>
+    /// <param name="nodes">The IDs of the configured nodes.</param>
+    /// <param name="send">Sends a message to one daemon, or to all if the destination is null. Returns false if there
+    /// is no connection.</param>
+    /// <param name="onMembers">Receives the member list, including this daemon, whenever it changes.</param>
     public ClusterMembership(
         LinkMember self, ValueList<uint> nodes, Func<LinkMember?, EngineMessage, bool> send,
         Action<ValueList<LinkMember>> onMembers)
@@ -100,7 +101,7 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
         }
     }
 
-    /// <summary>Something came for the membership.</summary>
+    /// <summary>Handles a membership message from a peer.</summary>
     public void Take(LinkMember from, EngineMessage message)
     {
         if (Current is not { } started)
@@ -119,14 +120,14 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
         }
     }
 
-    /// <summary>A program is gone.</summary>
+    /// <summary>Closes the associations with a daemon that has exited, and forgets its join status.</summary>
     public void End(LinkMember program)
     {
         Current?.Calls.EndAll(program);
         Current?.Actor.Tell(new MemberMessage.Ended(program));
     }
 
-    /// <summary>The nodes are others now.</summary>
+    /// <summary>Updates the IDs of the configured nodes.</summary>
     public void Know(ValueList<uint> nodes)
     {
         _nodes = nodes;
@@ -153,7 +154,8 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
 
     private Started? Current => _started is { IsCompletedSuccessfully: true, Result: { } started } ? started : null;
 
-    // One after the other: an actor system takes a moment to end, and to begin.
+    // Terminates the previous actor system and then starts a new one, unless the name is null. Restarts are chained,
+    // because both steps take time.
     private async Task<Started?> Next(Task<Started?> before, MemberName? name)
     {
         await Task.Yield();
@@ -168,8 +170,8 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
         }
 
         var calls = new MeshCalls(self, (to, message) => _send(to, message));
-        // What ActorSystem.Create does, but for its look into an App.config that is never there: the reader of XML that
-        // it takes for that stays in memory.
+        // Equivalent to ActorSystem.Create, but skips the App.config lookup, which would load an XML reader that stays
+        // in memory.
         var system = new ActorSystemImpl(
             SystemName, s_config, ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(s_config), calls));
         system.Start();

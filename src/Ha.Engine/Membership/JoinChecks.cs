@@ -3,34 +3,38 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Engine.Membership;
 
-/// <summary>Where a program belongs, as it tells the others.</summary>
-/// <param name="Name">What it is called.</param>
-/// <param name="Founder">Who began the cluster that it is a member of; null while it is in none.</param>
+/// <summary>A daemon's Akka.Cluster join status, which it announces to its peers.</summary>
+/// <param name="Name">The daemon's member name.</param>
+/// <param name="Founder">The member that founded the daemon's Akka cluster, which identifies that cluster; null if it
+/// has not joined one.</param>
 public sealed record Belonging(MemberName Name, MemberName? Founder);
 
-/// <summary>What a program does to be together with the others.</summary>
+/// <summary>The next step of a daemon toward sharing one Akka cluster with its peers.</summary>
 internal enum JoinStep
 {
-    /// <summary>Nothing now.</summary>
+    /// <summary>Do nothing for now.</summary>
     Wait,
 
-    /// <summary>Begins a cluster.</summary>
+    /// <summary>Found a new Akka cluster.</summary>
     Found,
 
-    /// <summary>Joins somebody's.</summary>
+    /// <summary>Join a peer's Akka cluster.</summary>
     Join,
 
-    /// <summary>Leaves its own, which is to end in another one: two never merge.</summary>
+    /// <summary>Leave the current Akka cluster and restart in order to join another, because two Akka clusters cannot
+    /// merge.</summary>
     BeginAnew,
 }
 
-/// <summary>Who begins a cluster, who joins, and which of two that meet goes on.</summary>
+/// <summary>Decides which daemon founds an Akka cluster, which daemons join it, and which of two clusters survives when
+/// they meet.</summary>
 internal static class JoinChecks
 {
-    /// <summary>What follows from whom a program hears.</summary>
-    /// <param name="self">The program.</param>
-    /// <param name="others">Those that it hears, one for each node.</param>
-    /// <returns>What to do, and whom to join.</returns>
+    /// <summary>Chooses the next step. The largest visible cluster wins, with ties going to the lowest founder. If
+    /// there is no cluster, the daemon with the lowest ID founds one once it sees a peer.</summary>
+    /// <param name="self">This daemon's status.</param>
+    /// <param name="others">The statuses received from peers, one per node.</param>
+    /// <returns>The step, and the peer to join through.</returns>
     public static (JoinStep Step, Belonging? Whom) Choose(Belonging self, IReadOnlyCollection<Belonging> others)
     {
         var best = others.Append(self).Where(other => other.Founder is not null).GroupBy(other => other.Founder!.Value)
@@ -46,12 +50,14 @@ internal static class JoinChecks
         };
     }
 
-    /// <summary>Somebody of the program's own cluster is no member, as far as the program knows.</summary>
+    /// <summary>Returns true if a peer reports being in this daemon's Akka cluster but is missing from the local member
+    /// list.</summary>
     public static bool Misses(Belonging self, IEnumerable<Belonging> others, ValueList<LinkMember> members) =>
         self.Founder is not null
         && others.Any(other => other.Founder == self.Founder && !members.Contains(other.Name.Program));
 
-    /// <summary>A member that is no more: its node has another program now, or is none of the cluster's.</summary>
+    /// <summary>Returns true if a member is stale: its node has restarted under another member name or was removed from
+    /// the node list.</summary>
     public static bool IsOver(
         MemberName member, Belonging self, IEnumerable<Belonging> others, ValueList<uint> nodes) =>
         member != self.Name && (!nodes.Contains(member.Program.NodeId)

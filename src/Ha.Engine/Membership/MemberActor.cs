@@ -7,52 +7,53 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Engine.Membership;
 
-/// <summary>What the actor of the membership is told.</summary>
+/// <summary>A message to <see cref="MemberActor"/>.</summary>
 internal abstract record MemberMessage
 {
     private MemberMessage()
     {
     }
 
-    /// <summary>Another program says where it belongs.</summary>
+    /// <summary>A peer announced its join status.</summary>
     public sealed record Heard(Belonging Belonging) : MemberMessage;
 
-    /// <summary>A program is gone.</summary>
+    /// <summary>A peer's daemon has exited.</summary>
     public sealed record Ended(LinkMember Program) : MemberMessage;
 
-    /// <summary>The nodes of the cluster.</summary>
+    /// <summary>The IDs of the configured nodes have changed.</summary>
     public sealed record Nodes(ValueList<uint> Numbers) : MemberMessage;
 
-    /// <summary>Time to look.</summary>
+    /// <summary>A timer tick.</summary>
     internal sealed record Look : MemberMessage;
 }
 
-/// <summary>Where the membership of a program is told.</summary>
+/// <summary>The callbacks through which <see cref="MemberActor"/> reports to its owner.</summary>
 internal interface IMemberEvents
 {
-    /// <summary>These programs are members, as this one knows.</summary>
+    /// <summary>Reports the current members, as this daemon sees them.</summary>
     void OnMembers(ValueList<LinkMember> members);
 
-    /// <summary>This program belongs there: the others want to know.</summary>
+    /// <summary>Broadcasts this daemon's join status to its peers.</summary>
     void Say(Belonging belonging);
 
-    /// <summary>Nothing leads on from here but another start.</summary>
+    /// <summary>Restarts the membership's actor system, because the current one cannot join.</summary>
     void BeginAnew();
 }
 
-/// <summary>Has Akka.Cluster join, and tells who its members are. It never says that somebody is lost: greetings do,
-/// and sooner.</summary>
+/// <summary>Joins Akka.Cluster and reports its members. It does not detect failures; the engine's heartbeats do that
+/// faster.</summary>
 internal sealed class MemberActor : UntypedActor, IWithTimers
 {
-    // Until all are in, and then.
+    // The tick intervals: short until all nodes are members, long afterward.
     private static readonly TimeSpan s_busy = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_calm = TimeSpan.FromSeconds(1);
 
-    // A join that was not answered is tried again, maybe with somebody else.
+    // The time after which an unanswered join is retried, possibly through another peer.
     private static readonly TimeSpan s_joinTimeout = TimeSpan.FromSeconds(1);
 
-    // Who let somebody in tells the others within half a second. When it ends before, nobody else can: Akka believes
-    // only members that it knows.
+    // How long a peer may be missing from the member list before this daemon restarts its membership. The admitting
+    // member normally gossips a join within half a second. If it exits first, the news never arrives, because Akka
+    // accepts gossip only from known members.
     private static readonly TimeSpan s_newsTimeout = TimeSpan.FromSeconds(3);
 
     private readonly SortedDictionary<uint, Belonging> _others = [];
@@ -104,7 +105,7 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
                 _others[heard.Belonging.Name.Program.NodeId] = heard.Belonging;
                 if (isNew)
                 {
-                    // It may not have heard of this one yet.
+                    // The new peer may not have this daemon's status yet.
                     Say();
                 }
 
@@ -144,7 +145,7 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
         var isIn = state.Members.Any(member => member.UniqueAddress == _cluster.SelfUniqueAddress && IsIn(member));
         if (_cluster.IsTerminated || (_founder is not null && !isIn))
         {
-            // The others believed that this program was gone.
+            // The other members removed this daemon from the Akka cluster.
             BeginAnew();
             return;
         }
@@ -202,7 +203,7 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
         _cluster.Join(whom!.Name.AddressBy(_cluster.SelfAddress.Protocol));
     }
 
-    // Members that are no more would keep Akka waiting for their agreement.
+    // Downs stale members. Otherwise Akka would wait for them forever to reach gossip convergence.
     private void Clear(ClusterEvent.CurrentClusterState state)
     {
         foreach (var member in state.Members.Where(IsIn))

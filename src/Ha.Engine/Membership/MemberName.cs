@@ -4,23 +4,23 @@ using Ha.Actors.Messaging;
 
 namespace Ha.Engine.Membership;
 
-/// <summary>What Akka.Cluster knows a program by. A program that has to join anew has another name, as one that started
-/// anew has: Akka lets nobody in under the name of a member that it still believes in.</summary>
-/// <param name="Program">The program.</param>
-/// <param name="Start">Counts the starts of its membership, from 1 on.</param>
+/// <summary>A daemon's identity in Akka.Cluster. It changes each time the daemon restarts or rejoins, because Akka
+/// rejects a join from the address of an existing member.</summary>
+/// <param name="Program">The daemon.</param>
+/// <param name="Start">The number of times that the daemon has started its membership, from 1.</param>
 public readonly record struct MemberName(LinkMember Program, uint Start)
 {
     private const string Host = "n";
 
-    /// <summary>Where Akka finds it: no address of a network, since messages go by the engine's own connections.
-    /// </summary>
-    /// <param name="protocol">As Akka calls the way there.</param>
+    /// <summary>Returns the member's Akka address. It is not a network address, because messages travel over the
+    /// engine's connections.</summary>
+    /// <param name="protocol">The protocol name in Akka addresses.</param>
     internal Address AddressBy(string protocol) => new(
         protocol, ClusterMembership.SystemName,
         string.Create(CultureInfo.InvariantCulture, $"{Host}{Program.NodeId}-{Program.ProcessId}"), (int)Start);
 
-    /// <summary>Whose address it is.</summary>
-    /// <returns>Null for an address that is none of ours.</returns>
+    /// <summary>Parses an Akka address.</summary>
+    /// <returns>Null if the address is not a member address.</returns>
     internal static MemberName? Of(Address address) =>
         address.Host is { } host && host.StartsWith(Host, StringComparison.Ordinal)
         && host[Host.Length..].Split('-') is [var node, var process]

@@ -3,17 +3,18 @@ using Google.Protobuf;
 
 namespace Ha.Engine.Membership;
 
-/// <summary>What goes between two programs for Akka: each call is one of these.</summary>
-/// <param name="Caller">Who began it.</param>
-/// <param name="Called">Whom it is to.</param>
-/// <param name="Count">Counts the calls of the caller.</param>
+/// <summary>Identifies one Akka association between two daemons.</summary>
+/// <param name="Caller">The member that opened the association.</param>
+/// <param name="Called">The member that accepted it.</param>
+/// <param name="Count">The caller's sequence number for the association.</param>
 public readonly record struct Call(MemberName Caller, MemberName Called, long Count);
 
-/// <summary>One side of a call. The connections under it lose messages when they break: the call ends then, and Akka
-/// makes another.</summary>
+/// <summary>One end of an Akka association over the mesh. Messages can be lost when the underlying connections break;
+/// the association then closes, and Akka opens a new one.</summary>
 internal sealed class MeshAssociation : AssociationHandle
 {
-    /// <summary>Akka begins to read at once; so much may come before.</summary>
+    /// <summary>The maximum number of messages buffered until Akka registers its reader, which it normally does at
+    /// once.</summary>
     private const int MostEarly = 256;
 
     private readonly Lock _gate = new();
@@ -50,8 +51,8 @@ internal sealed class MeshAssociation : AssociationHandle
     [Obsolete("Akka's own word for it.")]
     public override void Disassociate() => _calls.End(_call);
 
-    /// <summary>Something came.</summary>
-    /// <returns>False when something before it is lost.</returns>
+    /// <summary>Passes a received payload to Akka.</summary>
+    /// <returns>False if an earlier payload was lost or the buffer is full.</returns>
     public bool Take(long number, ReadOnlyMemory<byte> bytes)
     {
         lock (_gate)
@@ -67,7 +68,7 @@ internal sealed class MeshAssociation : AssociationHandle
         }
     }
 
-    /// <summary>The call has ended.</summary>
+    /// <summary>Notifies Akka that the association has closed.</summary>
     public void Over()
     {
         lock (_gate)

@@ -5,13 +5,13 @@ using Ha.Engine.Views;
 
 namespace Ha.Engine.Membership;
 
-/// <summary>The calls of one start of a program's membership. Akka's transport finds them in the setup of its system.
-/// </summary>
-/// <param name="self">What the program is called in this start.</param>
-/// <param name="send">Says something to another node; false when there is no way to it.</param>
+/// <summary>The open Akka associations of one membership actor system. <see cref="MeshTransport"/> gets this object
+/// from the system's setup.</summary>
+/// <param name="self">The member name of that actor system.</param>
+/// <param name="send">Sends a message to a peer. Returns false if there is no connection.</param>
 internal sealed class MeshCalls(MemberName self, Func<LinkMember, EngineMessage, bool> send) : Setup
 {
-    /// <summary>Akka has one or two with each member.</summary>
+    /// <summary>The maximum number of open associations. Akka normally has one or two with each member.</summary>
     private const int MostCalls = 8 * NodeList.MostNodes;
 
     private readonly Lock _gate = new();
@@ -21,11 +21,11 @@ internal sealed class MeshCalls(MemberName self, Func<LinkMember, EngineMessage,
 
     public MemberName Self => self;
 
-    /// <summary>Who is told of calls; nobody is called before.</summary>
+    /// <summary>Sets the listener for inbound associations. Until then, they are refused.</summary>
     public void Listen(IAssociationEventListener listener) => _listener = listener;
 
-    /// <summary>Calls a member.</summary>
-    /// <returns>Null when there is no way to it.</returns>
+    /// <summary>Opens an association to a member.</summary>
+    /// <returns>Null if there is no connection or too many associations are open.</returns>
     public MeshAssociation? Begin(MemberName called)
     {
         var call = new Call(self, called, Interlocked.Increment(ref _count));
@@ -44,11 +44,12 @@ internal sealed class MeshCalls(MemberName self, Func<LinkMember, EngineMessage,
         return null;
     }
 
-    /// <summary>Says something in a call.</summary>
+    /// <summary>Sends a numbered payload to the other end of an association.</summary>
     public bool Send(Call call, long number, ReadOnlyMemory<byte> bytes) =>
         send((call.Caller == self ? call.Called : call.Caller).Program, new EngineMessage.Carried(call, number, bytes));
 
-    /// <summary>Something came. What is of no call that is known here ends it on the other side, too.</summary>
+    /// <summary>Handles a received association message. A message for an unknown association is answered with a close,
+    /// so that the sender closes it too.</summary>
     public void Take(LinkMember from, EngineMessage.Carried carried)
     {
         var call = carried.Call;
@@ -94,7 +95,7 @@ internal sealed class MeshCalls(MemberName self, Func<LinkMember, EngineMessage,
         }
     }
 
-    /// <summary>Ends a call, on both sides.</summary>
+    /// <summary>Closes an association at both ends.</summary>
     public void End(Call call)
     {
         if (Forget(call) is { } association)
@@ -104,7 +105,7 @@ internal sealed class MeshCalls(MemberName self, Func<LinkMember, EngineMessage,
         }
     }
 
-    /// <summary>Ends the calls with a program that is gone; all of them where none is given.</summary>
+    /// <summary>Closes all associations with the given daemon, or with every daemon if it is null.</summary>
     public void EndAll(LinkMember? program)
     {
         List<Call> calls;

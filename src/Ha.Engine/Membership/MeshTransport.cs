@@ -4,19 +4,19 @@ using Akka.Remote.Transport;
 
 namespace Ha.Engine.Membership;
 
-/// <summary>Akka's way to other programs: over the connections that the engine has with them, so that there is one port
-/// and one key. With Akka's own transport, DotNetty, any failed TLS handshake would end the whole program.</summary>
+/// <summary>An Akka transport over the engine's connections, so that the cluster needs only one port and one key. With
+/// Akka's default DotNetty transport, any failed TLS handshake would terminate the whole daemon.</summary>
 public sealed class MeshTransport : Akka.Remote.Transport.Transport
 {
-    /// <summary>What addresses begin with.</summary>
+    /// <summary>The scheme in Akka addresses.</summary>
     internal const string Protocol = "mesh";
 
-    // Below what the engine takes in one message, with room for what is around it.
+    // The engine's message size limit, minus room for headers.
     private const int LargestPayload = 60_000;
 
     private readonly MeshCalls _calls;
 
-    /// <summary>As Akka makes it.</summary>
+    /// <summary>The constructor that Akka calls by reflection.</summary>
     public MeshTransport(ActorSystem system, Config config)
     {
         System = system;

@@ -5,15 +5,15 @@ using System.Text;
 
 namespace Ha.Engine.Transport;
 
-/// <summary>The one secret of a cluster, 32 bytes: the private number of a P-256 key. Each program makes itself a
-/// certificate from it, and takes nobody whose certificate has another public key; names, dates and issuers say
-/// nothing.</summary>
+/// <summary>The cluster's shared secret: a 32-byte P-256 private key. Each daemon creates a self-signed certificate
+/// from it and accepts only peers with the same public key. Certificate names, dates and issuers are ignored.</summary>
 public sealed class ClusterKey : IDisposable
 {
-    /// <summary>Its length.</summary>
+    /// <summary>The length of the secret in bytes.</summary>
     public const int Bytes = 32;
 
-    /// <summary>While the key is changed there are two; the first one is shown, both are taken.</summary>
+    /// <summary>The maximum number of keys. During key rotation there are two: the first is presented to peers, and
+    /// both are accepted.</summary>
     public const int MostKeys = 2;
 
     private static readonly DateTimeOffset s_from = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
@@ -31,13 +31,13 @@ public sealed class ClusterKey : IDisposable
 
     internal SslStreamCertificateContext Context { get; }
 
-    /// <summary>Its public key.</summary>
+    /// <summary>The public key that this daemon presents.</summary>
     public byte[] PublicKey => _accepted[0];
 
-    /// <summary>A new secret.</summary>
+    /// <summary>Generates a new random secret.</summary>
     public static byte[] Draw()
     {
-        // One number in 2^32 is too large for the curve.
+        // About one random value in 2^32 is too large for the curve, so retry until one is valid.
         while (true)
         {
             var secret = RandomNumberGenerator.GetBytes(Bytes);
@@ -48,10 +48,10 @@ public sealed class ClusterKey : IDisposable
         }
     }
 
-    /// <summary>The key with this secret.</summary>
-    /// <param name="secret">Shown to others.</param>
-    /// <param name="alsoAccepted">Another secret whose owners are taken, too; null for none.</param>
-    /// <returns>Null when one of them is none.</returns>
+    /// <summary>Creates a cluster key from a secret.</summary>
+    /// <param name="secret">The secret whose certificate is presented to peers.</param>
+    /// <param name="alsoAccepted">A second secret whose holders are also accepted, or null.</param>
+    /// <returns>Null if either secret is not a valid P-256 private key.</returns>
     public static ClusterKey? Of(byte[] secret, byte[]? alsoAccepted = null)
     {
         var accepted = new List<byte[]>();
@@ -73,10 +73,10 @@ public sealed class ClusterKey : IDisposable
         return new ClusterKey(request.CreateSelfSigned(s_from, s_until), accepted);
     }
 
-    /// <summary>Reads the text of a key file: a line of base64 for each secret; empty lines and such with # say
-    /// nothing.</summary>
-    /// <param name="text">The file.</param>
-    /// <param name="error">What is wrong with it; empty for nothing.</param>
+    /// <summary>Parses a key file, which has one base64 line per secret. Empty lines and lines that start with # are
+    /// ignored.</summary>
+    /// <param name="text">The contents of the file.</param>
+    /// <param name="error">The error message; empty on success.</param>
     public static ClusterKey? Read(string text, out string error)
     {
         var secrets = new List<byte[]>();
@@ -109,12 +109,12 @@ public sealed class ClusterKey : IDisposable
         return key;
     }
 
-    /// <summary>The text of a key file.</summary>
+    /// <summary>Returns the contents of a key file for a secret.</summary>
     public static string Write(byte[] secret) => new StringBuilder()
         .Append("# The key of this cluster: who has it can command the cluster. The same on all its nodes.\n")
         .Append(Convert.ToBase64String(secret)).Append('\n').ToString();
 
-    /// <summary>The public key of a secret; null for a number that is none.</summary>
+    /// <summary>Returns the public key of a secret, or null if the secret is not a valid P-256 private key.</summary>
     public static byte[]? PublicKeyOf(byte[] secret)
     {
         using var key = Import(secret);

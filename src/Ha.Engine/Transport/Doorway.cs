@@ -7,15 +7,15 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Engine.Transport;
 
-/// <summary>Where others call this program. Strangers get a connection and a refused handshake; those at addresses that
-/// are no node's share a few places, so that members never wait for them.</summary>
+/// <summary>Accepts inbound connections from peers. Clients without the cluster key or an invitation fail the TLS
+/// handshake. Handshakes from unknown addresses share a few slots, so they cannot delay cluster nodes.</summary>
 internal sealed class Doorway(MeshSettings settings, ProgramRegister programs, IMeshEvents events) : IDisposable
 {
     private const int Backlog = 512;
     private const int PlacesOfMembers = 64;
     private const int PlacesOfStrangers = 8;
 
-    // Whom we have told of, each once.
+    // The maximum number of addresses to warn about. Each is reported only once.
     private const int MostNamed = 32;
 
     private readonly Dictionary<IPEndPoint, Socket> _sockets = [];
@@ -25,15 +25,16 @@ internal sealed class Doorway(MeshSettings settings, ProgramRegister programs, I
     private volatile HashSet<IPAddress> _known = [];
     private volatile HashSet<uint> _nodes = [];
 
-    /// <summary>Told of a node that has called.</summary>
+    /// <summary>Called with a node's ID when that node has connected and authenticated.</summary>
     public Action<uint> Called { get; set; } = static _ => { };
 
-    /// <summary>What a program hears that has the key and is no node any more; null for nothing.</summary>
+    /// <summary>The message for a daemon that has the cluster key but is not in the node list; null to send nothing. It
+    /// carries the current node list.</summary>
     public byte[]? Farewell { get; set; }
 
-    /// <summary>Opens the door on all networks, also on one whose address is not there yet, and lets in whoever has the
-    /// key. Doors that were open before and are not among these are closed.</summary>
-    /// <exception cref="SocketException">Somebody else has the port.</exception>
+    /// <summary>Listens on the given endpoints, including addresses that are not assigned yet (IP_FREEBIND), and closes
+    /// all other listeners.</summary>
+    /// <exception cref="SocketException">The port is already in use.</exception>
     public void Open(ValueList<IPEndPoint> doors, CancellationToken cancel)
     {
         const int ip = 0;
@@ -56,7 +57,8 @@ internal sealed class Doorway(MeshSettings settings, ProgramRegister programs, I
         }
     }
 
-    /// <summary>Those who call from here are nodes, as far as anybody can tell.</summary>
+    /// <summary>Sets the node IDs that may connect, and the addresses that get the handshake slots reserved for cluster
+    /// nodes.</summary>
     public void Know(ValueList<MeshPeer> peers)
     {
         _known = [.. peers.SelectMany(peer => peer.Addresses).Select(at => at.Address)];
@@ -85,7 +87,7 @@ internal sealed class Doorway(MeshSettings settings, ProgramRegister programs, I
             }
             catch (SocketException)
             {
-                continue; // Who called has gone already.
+                continue; // The client has already disconnected.
             }
 
             var places = socket.RemoteEndPoint is IPEndPoint { Address: var from } && _known.Contains(from)
@@ -141,7 +143,7 @@ internal sealed class Doorway(MeshSettings settings, ProgramRegister programs, I
         catch (Exception e) when (e is IOException or SocketException or OperationCanceledException
             or ObjectDisposedException)
         {
-            // A connection ended: whoever it was calls again.
+            // The connection ended. The peer reconnects by itself.
         }
         finally
         {
@@ -161,7 +163,8 @@ internal sealed class Doorway(MeshSettings settings, ProgramRegister programs, I
         }
     }
 
-    // Somebody who was away while it was removed; or one that was added elsewhere, and calls again when we know it.
+    // Sends the node list to a daemon that is not in it, and closes the connection. Either the node was removed while
+    // it was offline, or it was added on another node and will reconnect once the new list has arrived here.
     private async Task SayFarewell(SslStream stream, LinkMember program, CancellationToken cancel)
     {
         if (Farewell is { } farewell)

@@ -6,10 +6,10 @@ using Ha.Engine.Views;
 
 namespace Ha.Engine.Transport;
 
-/// <summary>What engines say to each other, in bytes.</summary>
+/// <summary>Encodes and decodes <see cref="EngineMessage"/>.</summary>
 public static class EngineCodec
 {
-    /// <summary>Longer messages are none.</summary>
+    /// <summary>The maximum size of a message in bytes.</summary>
     public const int MaxBytes = 64 * 1024;
 
     private const byte HelloKind = 1;
@@ -19,7 +19,7 @@ public static class EngineCodec
     private const byte BelongsKind = 5;
     private const byte CarriedKind = 6;
 
-    /// <summary>The bytes of a message.</summary>
+    /// <summary>Encodes a message.</summary>
     public static byte[] Encode(EngineMessage message)
     {
         var writer = new WireWriter();
@@ -72,8 +72,8 @@ public static class EngineCodec
         return writer.Written.ToArray();
     }
 
-    /// <summary>Reads a message from bytes that another program sent. Throws nothing.</summary>
-    /// <returns>False, with the reason in <paramref name="error"/>, for anything else.</returns>
+    /// <summary>Decodes a message from a peer. Never throws.</summary>
+    /// <returns>False, with the reason in <paramref name="error"/>, if the bytes are not a valid message.</returns>
     public static bool TryDecode(ReadOnlySpan<byte> bytes, out EngineMessage? message, out string error)
     {
         var reader = new WireReader(bytes);

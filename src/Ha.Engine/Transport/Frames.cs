@@ -2,14 +2,14 @@ using System.Buffers.Binary;
 
 namespace Ha.Engine.Transport;
 
-/// <summary>Messages on a connection: length, number, bytes. A program counts its messages to another one: on several
-/// networks each comes several times, and only the first counts.</summary>
+/// <summary>The framing on a mesh connection: length, sequence number and payload. With several networks, each message
+/// arrives once per network, and the receiver uses the number to drop duplicates.</summary>
 internal static class Frames
 {
     private const int HeaderBytes = 12;
     private const int FirstBuffer = 4096;
 
-    /// <summary>A message with its header.</summary>
+    /// <summary>Returns a message with its frame header.</summary>
     public static byte[] Of(long number, ReadOnlySpan<byte> message)
     {
         Must.Hold(message.Length <= EngineCodec.MaxBytes);
@@ -20,8 +20,8 @@ internal static class Frames
         return frame;
     }
 
-    /// <summary>Reads until the other side ends the stream.</summary>
-    /// <exception cref="InvalidDataException">A frame is longer than any message.</exception>
+    /// <summary>Reads frames until the peer closes the stream.</summary>
+    /// <exception cref="InvalidDataException">A frame exceeds the maximum message size.</exception>
     public static async Task Read(Stream stream, Action<long, ReadOnlyMemory<byte>> take, CancellationToken cancel)
     {
         var buffer = new byte[FirstBuffer];

@@ -7,20 +7,21 @@ using Ha.Actors.Messaging;
 
 namespace Ha.Engine.Transport;
 
-/// <summary>How two programs come to trust a connection: TLS 1.3, in which both show the cluster's key; then each says
-/// who it is.</summary>
+/// <summary>Authenticates a mesh connection: mutual TLS 1.3 with the cluster key, followed by an exchange of node and
+/// process IDs.</summary>
 internal static class Handshake
 {
-    /// <summary>Longer than this none takes.</summary>
+    /// <summary>The maximum duration of a handshake.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
-    // "HaE" and the version of what follows.
+    // "HaE" followed by the protocol version.
     private const uint Magic = 0x48614501;
     private const int Bytes = 16;
 
     private static readonly TimeSpan s_keepAlive = TimeSpan.FromSeconds(1);
 
-    /// <summary>Makes a socket notice a host that is gone, and send at once.</summary>
+    /// <summary>Disables Nagle's algorithm, and sets TCP keepalive and TCP_USER_TIMEOUT so that a failed host is
+    /// detected.</summary>
     public static void Prepare(Socket socket, TimeSpan lostAfter)
     {
         const int tcp = 6;
@@ -34,13 +35,13 @@ internal static class Handshake
             SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, (int)s_keepAlive.TotalSeconds);
     }
 
-    /// <summary>From the side that connects.</summary>
+    /// <summary>Performs the client side of the handshake.</summary>
     /// <param name="stream">The connection.</param>
-    /// <param name="key">The cluster's key.</param>
-    /// <param name="self">This program.</param>
-    /// <param name="wanted">Whom it means to reach.</param>
-    /// <param name="cancel">Ends it.</param>
-    /// <returns>Who answered.</returns>
+    /// <param name="key">The cluster key.</param>
+    /// <param name="self">This daemon.</param>
+    /// <param name="wanted">The ID of the node that is expected to answer.</param>
+    /// <param name="cancel">Cancels the handshake.</param>
+    /// <returns>The daemon that answered.</returns>
     public static async Task<LinkMember> Connect(
         SslStream stream, ClusterKey key, LinkMember self, uint wanted, CancellationToken cancel)
     {
@@ -51,11 +52,11 @@ internal static class Handshake
             : throw new InvalidDataException($"node {peer.NodeId} answers there, and not node {wanted}");
     }
 
-    /// <summary>The part of TLS from the side that connects.</summary>
+    /// <summary>Performs the client side of the TLS handshake.</summary>
     /// <param name="stream">The connection.</param>
-    /// <param name="shown">What it shows.</param>
-    /// <param name="isRight">Whether the other side's public key is the right one.</param>
-    /// <param name="cancel">Ends it.</param>
+    /// <param name="shown">The client certificate to present.</param>
+    /// <param name="isRight">Returns true if the server's public key is trusted.</param>
+    /// <param name="cancel">Cancels the handshake.</param>
     public static Task Secure(
         SslStream stream, SslStreamCertificateContext shown, Func<byte[], bool> isRight, CancellationToken cancel) =>
         stream.AuthenticateAsClientAsync(
@@ -71,16 +72,16 @@ internal static class Handshake
             },
             cancel);
 
-    /// <summary>The public key of a certificate; null when there is none.</summary>
+    /// <summary>Returns the public key of a certificate, or null if there is no certificate.</summary>
     public static byte[]? PublicKeyOf(X509Certificate? certificate) =>
         (certificate as X509Certificate2)?.PublicKey.ExportSubjectPublicKeyInfo();
 
-    /// <summary>The part of TLS from the side that is called.</summary>
+    /// <summary>Performs the server side of the TLS handshake.</summary>
     /// <param name="stream">The connection.</param>
-    /// <param name="key">The cluster's key.</param>
-    /// <param name="isInvited">Who else may come in.</param>
-    /// <param name="cancel">Ends it.</param>
-    /// <returns>The public key of a guest; null for a program that has the cluster's key.</returns>
+    /// <param name="key">The cluster key.</param>
+    /// <param name="isInvited">Returns true if a public key belongs to a valid join token.</param>
+    /// <param name="cancel">Cancels the handshake.</param>
+    /// <returns>The public key of a joining host, or null if the client has the cluster key.</returns>
     public static async Task<byte[]?> Secure(
         SslStream stream, ClusterKey key, Func<byte[], bool> isInvited, CancellationToken cancel)
     {
@@ -105,8 +106,8 @@ internal static class Handshake
         return guest;
     }
 
-    /// <summary>From the side that is called, when the connection is secure.</summary>
-    /// <returns>Who calls.</returns>
+    /// <summary>Performs the server side of the ID exchange, after the TLS handshake.</summary>
+    /// <returns>The daemon that connected.</returns>
     public static async Task<LinkMember> Accept(SslStream stream, LinkMember self, CancellationToken cancel)
     {
         var (peer, wanted) = await ReadGreeting(stream, cancel).ConfigureAwait(false);
@@ -115,7 +116,8 @@ internal static class Handshake
             : throw new InvalidDataException($"node {peer.NodeId} looks for node {wanted} here, and this is node {self.NodeId}");
     }
 
-    /// <summary>Whether a failure is the word of a living kernel: it refused or ended the connection.</summary>
+    /// <summary>Returns true if the peer's kernel refused, reset or closed the connection, which proves that its host
+    /// is up.</summary>
     public static bool IsKernelsWord(Exception fault) => fault switch
     {
         SocketException socket => socket.SocketErrorCode is SocketError.ConnectionRefused

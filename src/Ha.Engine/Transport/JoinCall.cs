@@ -8,19 +8,19 @@ using Ha.Engine.Views;
 
 namespace Ha.Engine.Transport;
 
-/// <summary>How a host gets the nodes and the key of its cluster, over the engine's own port: it shows the secret of
-/// its token, and the other side shows the cluster's key.</summary>
+/// <summary>The protocol by which a new host gets the node list and the cluster key over the engine's port. The host
+/// authenticates with its join token, and the cluster node with the cluster key.</summary>
 public static class JoinCall
 {
     private const byte Thanks = 6;
     private const int MostTries = 5;
 
-    /// <summary>Asks at all addresses of a token, one after another. A busy host ends the first calls, since it has no
-    /// time for them: who was not refused at once asks again.</summary>
-    /// <param name="token">The token.</param>
-    /// <param name="keep">Keeps what came; gives why it could not, or nothing.</param>
-    /// <param name="cancel">Ends it.</param>
-    /// <returns>Empty when it is kept; else what to do.</returns>
+    /// <summary>Requests the join data, trying the token's addresses in order. A slow failure is retried, because a
+    /// busy host may time out the first handshakes; a quick refusal is not.</summary>
+    /// <param name="token">The join token.</param>
+    /// <param name="keep">Saves the received data and returns an error message, or an empty string on success.</param>
+    /// <param name="cancel">Cancels the request.</param>
+    /// <returns>An error message that includes the fix; empty on success.</returns>
     public static async Task<string> Ask(JoinToken token, Func<JoinGift, string> keep, CancellationToken cancel)
     {
         for (var tries = 1; ; tries++)
@@ -63,8 +63,8 @@ public static class JoinCall
         return why;
     }
 
-    /// <summary>Gives a guest what it came for.</summary>
-    /// <returns>True when it has it.</returns>
+    /// <summary>Sends the join data to a joining host.</summary>
+    /// <returns>True if the host confirmed that it has saved the data.</returns>
     internal static async Task<bool> Answer(SslStream stream, JoinGift gift, CancellationToken cancel)
     {
         var writer = new WireWriter().Text(gift.Key).Bytes(EngineCodec.Encode(new EngineMessage.Nodes(gift.Nodes)));
@@ -100,7 +100,7 @@ public static class JoinCall
         }
         catch (OperationCanceledException) when (gift is not null)
         {
-            // That was all.
+            // The read was canceled on purpose after the only expected message.
         }
 
         if (gift is null)

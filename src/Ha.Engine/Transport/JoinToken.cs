@@ -6,22 +6,22 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Engine.Transport;
 
-/// <summary>What a host needs to join: where somebody is, how to know that it is the right one, and a secret that is
-/// good once and for a short time. The cluster's own key is not in it.</summary>
-/// <param name="Node">The name that it is to have.</param>
-/// <param name="Secret">The private number of a key that the other side was told of.</param>
-/// <param name="Fingerprint">Of the cluster's public key.</param>
-/// <param name="Doors">Where to call.</param>
+/// <summary>A join token: where to reach the cluster, how to authenticate it, and a short-lived, single-use secret. It
+/// does not contain the cluster key.</summary>
+/// <param name="Node">The name of the joining node.</param>
+/// <param name="Secret">A private key whose public key the inviting node has stored.</param>
+/// <param name="Fingerprint">The fingerprint of the cluster's public key.</param>
+/// <param name="Doors">The endpoints to connect to.</param>
 public sealed record JoinToken(string Node, byte[] Secret, byte[] Fingerprint, ValueList<IPEndPoint> Doors)
 {
-    // Changed when an older program must not read it.
+    // The token format version. Increase it when older releases must reject new tokens.
     private const byte Version = 1;
     private const int FingerprintBytes = 16;
 
-    /// <summary>The fingerprint of a public key.</summary>
+    /// <summary>Returns the first 16 bytes of the SHA-256 of a public key.</summary>
     public static byte[] FingerprintOf(byte[] publicKey) => SHA256.HashData(publicKey)[..FingerprintBytes];
 
-    /// <summary>Letters, digits, '-' and '_': no shell changes it.</summary>
+    /// <summary>Encodes the token as base64url, which needs no quoting in a shell.</summary>
     public override string ToString()
     {
         var writer = new WireWriter().Kind(Version).Text(Node).Bytes(Secret).Bytes(Fingerprint)
@@ -29,8 +29,8 @@ public sealed record JoinToken(string Node, byte[] Secret, byte[] Fingerprint, V
         return Base64Url.EncodeToString(writer.Written);
     }
 
-    /// <summary>Reads a token as somebody pasted it.</summary>
-    /// <returns>Null for anything else.</returns>
+    /// <summary>Parses a pasted token, ignoring whitespace.</summary>
+    /// <returns>Null if the text is not a valid token.</returns>
     public static JoinToken? Read(string text)
     {
         const int longest = 4096;
@@ -60,20 +60,20 @@ public sealed record JoinToken(string Node, byte[] Secret, byte[] Fingerprint, V
     }
 }
 
-/// <summary>What a host gets that joins.</summary>
-/// <param name="Nodes">The list of nodes.</param>
-/// <param name="Key">The text of the file of the key.</param>
+/// <summary>The data that a joining host receives.</summary>
+/// <param name="Nodes">The node list.</param>
+/// <param name="Key">The contents of the cluster key file.</param>
 public sealed record JoinGift(NodeList Nodes, string Key);
 
-/// <summary>Who was invited to this cluster, and has not come yet.</summary>
+/// <summary>The join tokens that this node has issued and that have not been used yet.</summary>
 public interface IInvitations
 {
-    /// <summary>Whoever shows this public key was invited, and not too long ago.</summary>
+    /// <summary>Returns true if the public key belongs to an unexpired join token.</summary>
     bool IsInvited(byte[] publicKey);
 
-    /// <summary>What a guest gets; null when it cannot be read.</summary>
+    /// <summary>Returns the data for a joining host, or null if it cannot be read.</summary>
     JoinGift? Gift();
 
-    /// <summary>It has it: the invitation was good once.</summary>
+    /// <summary>Invalidates a join token after the host has saved the join data.</summary>
     void Accepted(byte[] publicKey);
 }

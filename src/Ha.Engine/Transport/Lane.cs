@@ -7,12 +7,13 @@ using Ha.Actors.Messaging;
 
 namespace Ha.Engine.Transport;
 
-/// <summary>The way from this program to another node: a connection on each network, kept up. All carry all messages,
-/// so that nothing is lost and nobody waits when one of them breaks.</summary>
+/// <summary>The outbound connections to one peer, one per network, which reconnect automatically. Every message is sent
+/// on all of them, so the failure of one network causes no loss or delay.</summary>
 internal sealed class Lane(
     MeshSettings settings, MeshPeer peer, ProgramRegister programs, IMeshEvents events, long firstNumber)
 {
-    // A node that takes nothing for so long has to begin anew: what it missed ends in a new view.
+    // The maximum send backlog of a connection. If a peer stops reading, the connection is closed, and the lost
+    // messages lead to a new view.
     private const int MostWaitingBytes = 16 * 1024 * 1024;
     private const int LargestWrite = 64 * 1024;
 
@@ -26,7 +27,7 @@ internal sealed class Lane(
     private long _number = firstNumber;
     private string _said = "";
 
-    /// <summary>The number of the last message.</summary>
+    /// <summary>The sequence number of the last message sent.</summary>
     public long Number
     {
         get
@@ -38,15 +39,17 @@ internal sealed class Lane(
         }
     }
 
-    /// <summary>Keeps the connections up until it is cancelled.</summary>
+    /// <summary>Maintains the connections until it is canceled.</summary>
     public Task Run(CancellationToken cancel) =>
         Task.WhenAll(peer.Addresses.Select((address, network) =>
             Task.Run(() => Keep(address, network, cancel), CancellationToken.None)));
 
-    /// <summary>Hands a message to all connections; without one it is lost.</summary>
-    /// <param name="message">The message.</param>
-    /// <param name="standing">What is to be said again to each new connection.</param>
-    /// <returns>False without a connection.</returns>
+    /// <summary>Queues a message on all open connections. Without a connection, the message is dropped unless it is
+    /// retained.</summary>
+    /// <param name="message">The encoded message.</param>
+    /// <param name="standing">The kind under which the message is retained and sent again on each new
+    /// connection.</param>
+    /// <returns>False if no connection is open.</returns>
     public bool Send(byte[] message, Standing standing)
     {
         lock (_gate)
@@ -66,7 +69,8 @@ internal sealed class Lane(
         }
     }
 
-    /// <summary>The node has just called: it can be reached now.</summary>
+    /// <summary>Ends the reconnect backoff, because the peer has just connected to this node and is
+    /// reachable.</summary>
     public void Wake()
     {
         lock (_gate)
@@ -78,11 +82,12 @@ internal sealed class Lane(
         }
     }
 
-    /// <summary>Finds out whether the kernel of the node's host answers on any network.</summary>
+    /// <summary>Probes on each network whether the kernel of the peer's host responds to a TCP connect.</summary>
     public Task Ask(CancellationToken cancel) =>
         Task.WhenAll(peer.Addresses.Select((address, network) => Ask(address, network, cancel)));
 
-    // From this node's own address on that network: it is what the others know it by.
+    // Creates a socket bound to this node's address on the network, because peers recognize cluster nodes by their
+    // source address.
     private Socket NewSocket(IPEndPoint to, int network)
     {
         var socket = new Socket(to.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
@@ -121,6 +126,7 @@ internal sealed class Lane(
         }
     }
 
+    /// <summary>Keeps one network's connection open, reconnecting with exponential backoff.</summary>
     private async Task Keep(IPEndPoint address, int network, CancellationToken cancel)
     {
         var retry = s_shortestRetry;
@@ -156,7 +162,7 @@ internal sealed class Lane(
         }
     }
 
-    // One connection from its beginning to its end.
+    // Opens one connection and sends on it until it ends.
     private async Task<bool> Carry(IPEndPoint address, int network, CancellationToken cancel)
     {
         using var socket = NewSocket(address, network);
@@ -201,7 +207,8 @@ internal sealed class Lane(
         return true;
     }
 
-    // Nothing comes this way but the end, and before it the reason, where this node was removed.
+    // Reads from an outbound connection to detect its end. The only message that a peer sends here is its node list, if
+    // this node is not in it.
     private Task Listen(SslStream stream, LinkMember program, CancellationToken cancel) =>
         Frames.Read(stream, (_, message) => events.OnMessage(program, message), cancel);
 
@@ -246,7 +253,7 @@ internal sealed class Lane(
             ended.Cancel();
         }
 
-        // What waits together goes out together.
+        // Writes the queued frames, batching those that are waiting into one write.
         public async Task Write(SslStream stream)
         {
             var buffer = new MemoryStream();
@@ -272,18 +279,19 @@ internal sealed class Lane(
     }
 }
 
-/// <summary>What holds until the next of its kind is said: a new connection begins with it.</summary>
+/// <summary>The kinds of retained message. The latest message of each kind is sent first on every new
+/// connection.</summary>
 internal enum Standing
 {
-    /// <summary>Said once.</summary>
+    /// <summary>The message is not retained.</summary>
     None,
 
-    /// <summary>The list of nodes.</summary>
+    /// <summary>The node list.</summary>
     Nodes,
 
-    /// <summary>A hello.</summary>
+    /// <summary>A heartbeat.</summary>
     Hello,
 
-    /// <summary>Where the program belongs.</summary>
+    /// <summary>The Akka.Cluster join status.</summary>
     Belongs,
 }

@@ -4,35 +4,36 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Engine.Transport;
 
-/// <summary>What a mesh needs to know.</summary>
-/// <param name="Self">This program.</param>
-/// <param name="Key">The cluster's key.</param>
-/// <param name="Listen">Where others reach this node: an address for each network.</param>
-/// <param name="Peers">Where the other nodes are reached.</param>
-/// <param name="LostAfter">How long a connection may be without an answer.</param>
-/// <param name="Invitations">Who may come without the key, to get it.</param>
+/// <summary>The settings of a <see cref="TlsMesh"/>.</summary>
+/// <param name="Self">This daemon.</param>
+/// <param name="Key">The cluster key.</param>
+/// <param name="Listen">This node's listening endpoints, one per network.</param>
+/// <param name="Peers">The other nodes and their endpoints.</param>
+/// <param name="LostAfter">How long sent data may stay unacknowledged before the connection is dropped.</param>
+/// <param name="Invitations">The join tokens that let a host connect without the cluster key in order to fetch
+/// it.</param>
 internal sealed record MeshSettings(
     LinkMember Self, ClusterKey Key, ValueList<IPEndPoint> Listen, ValueList<MeshPeer> Peers, TimeSpan LostAfter,
     IInvitations Invitations);
 
-/// <summary>Another node.</summary>
-/// <param name="Node">Its number.</param>
-/// <param name="Addresses">An address for each network.</param>
+/// <summary>Another node of the mesh.</summary>
+/// <param name="Node">The node's ID.</param>
+/// <param name="Addresses">The node's endpoints, one per network.</param>
 internal sealed record MeshPeer(uint Node, ValueList<IPEndPoint> Addresses);
 
-/// <summary>What a mesh sees.</summary>
+/// <summary>The callbacks through which the mesh reports messages and connection events.</summary>
 internal interface IMeshEvents
 {
-    /// <summary>A message of a program, in its order.</summary>
+    /// <summary>Reports a message from a daemon. Messages arrive in the order sent.</summary>
     void OnMessage(LinkMember from, ReadOnlyMemory<byte> message);
 
-    /// <summary>The kernel of a node's host answered; where it is empty, the program that was there is not any more.
-    /// </summary>
+    /// <summary>Reports that the kernel of a node's host responded. If <paramref name="isEmpty"/> is true, no daemon is
+    /// running there.</summary>
     void OnAnswer(uint node, bool isEmpty);
 
-    /// <summary>The kernel of a program's host ended its last connection.</summary>
+    /// <summary>Reports that a daemon has exited: its host closed its last connection.</summary>
     void OnEnded(LinkMember program);
 
-    /// <summary>Something that a person should know.</summary>
+    /// <summary>Reports a warning for the administrator.</summary>
     void OnTrouble(string text);
 }

@@ -2,14 +2,15 @@ using Ha.Actors.Messaging;
 
 namespace Ha.Engine.Transport;
 
-/// <summary>Programs that this one has connections with, either way. When the kernel of a program's host ends the last
-/// one, the program is gone; one that lives closes one at a time, and makes another.</summary>
+/// <summary>Counts the inbound and outbound connections of each peer daemon, and drops duplicate messages. If a peer's
+/// host closes the last connection, the daemon has exited; a running daemon closes only one at a time and
+/// reconnects.</summary>
 internal sealed class ProgramRegister(IMeshEvents events)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<LinkMember, Entry> _entries = [];
 
-    /// <summary>A connection is there.</summary>
+    /// <summary>Registers a new connection with a daemon.</summary>
     public void Open(LinkMember program)
     {
         lock (_gate)
@@ -23,9 +24,10 @@ internal sealed class ProgramRegister(IMeshEvents events)
         }
     }
 
-    /// <summary>It is gone.</summary>
-    /// <param name="program">Whose it was.</param>
-    /// <param name="isKernelsWord">The kernel of its host ended it.</param>
+    /// <summary>Unregisters a connection.</summary>
+    /// <param name="program">The daemon at the other end.</param>
+    /// <param name="isKernelsWord">True if the peer's host closed or reset the connection, and false after a timeout or
+    /// local close.</param>
     public void Close(LinkMember program, bool isKernelsWord)
     {
         bool isLast;
@@ -48,7 +50,7 @@ internal sealed class ProgramRegister(IMeshEvents events)
         }
     }
 
-    /// <summary>A message came; the same one may come on each network.</summary>
+    /// <summary>Passes a message on unless it is a duplicate. The same message can arrive on each network.</summary>
     public void Take(LinkMember program, long number, ReadOnlyMemory<byte> message)
     {
         lock (_gate)

@@ -2,8 +2,8 @@ using Ha.Engine.Views;
 
 namespace Ha.Engine.Transport;
 
-/// <summary>Connections between all programs of a cluster, over mutual TLS 1.3: each node calls each other one, on each
-/// network that both are on.</summary>
+/// <summary>A full mesh of mutual TLS 1.3 connections between the daemons of a cluster. Each node connects to every
+/// other node on each shared network.</summary>
 internal sealed class TlsMesh : IAsyncDisposable
 {
     private readonly CancellationTokenSource _ended = new();
@@ -26,20 +26,22 @@ internal sealed class TlsMesh : IAsyncDisposable
         };
     }
 
-    /// <summary>Begins to listen and to call.</summary>
-    /// <exception cref="System.Net.Sockets.SocketException">Somebody else has the port.</exception>
+    /// <summary>Starts listening and connecting.</summary>
+    /// <exception cref="System.Net.Sockets.SocketException">The port is already in use.</exception>
     public void Start()
     {
         Change(_settings);
     }
 
-    /// <summary>What a program hears that has the key and is no node any more; null for nothing.</summary>
+    /// <summary>The message for a daemon that has the cluster key but is not in the node list; null to send
+    /// nothing.</summary>
     public byte[]? Farewell
     {
         set => _doorway.Farewell = value;
     }
 
-    /// <summary>The nodes are others now: calls who is new, and forgets who is gone.</summary>
+    /// <summary>Applies a new node list: connects to new or readdressed nodes and disconnects from removed
+    /// ones.</summary>
     public void Change(MeshSettings settings)
     {
         _settings = settings;
@@ -47,11 +49,12 @@ internal sealed class TlsMesh : IAsyncDisposable
         _doorway.Open(settings.Listen, _ended.Token);
         lock (_lanes)
         {
-            // A node that is called elsewhere now hears later numbers than before: it takes none twice.
+            // Continue the sequence numbers of a readdressed node. It would drop messages with lower numbers as
+            // duplicates.
             var numbers = _lanes.ToDictionary(lane => lane.Key, lane => lane.Value.Lane.Number);
             foreach (var (node, called) in _lanes.Where(lane => !settings.Peers.Contains(lane.Value.Peer)).ToList())
             {
-                // It shall still hear that it is gone.
+                // Keep the old connections open briefly, so that a removed node still receives the new node list.
                 called.End.CancelAfter(Handshake.Timeout);
                 _lanes.Remove(node);
             }
@@ -67,9 +70,9 @@ internal sealed class TlsMesh : IAsyncDisposable
         }
     }
 
-    /// <summary>Says something to a node, if there is a way to it, with bytes that were made once for all nodes.
-    /// </summary>
-    /// <returns>False without a way.</returns>
+    /// <summary>Sends a message to a node. The caller supplies the bytes, so that a broadcast is encoded only
+    /// once.</summary>
+    /// <returns>False if there is no connection.</returns>
     public bool Send(uint node, EngineMessage message, byte[] bytes) => LaneOf(node)?.Send(bytes, message switch
     {
         EngineMessage.Belongs => Standing.Belongs,
@@ -78,7 +81,7 @@ internal sealed class TlsMesh : IAsyncDisposable
         _ => Standing.None,
     }) is true;
 
-    /// <summary>Finds out whether the kernel of a node's host answers.</summary>
+    /// <summary>Probes whether the kernel of a node's host responds, unless a probe is already running.</summary>
     public void Ask(uint node)
     {
         if (LaneOf(node) is not { } lane)

@@ -4,74 +4,80 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Engine.Views;
 
-/// <summary>What engines say to each other.</summary>
+/// <summary>A message between embedded engines.</summary>
 public abstract record EngineMessage
 {
     private EngineMessage()
     {
     }
 
-    /// <summary>Who I am and how I see the others: said to every node, now and then and at each change.</summary>
-    /// <param name="Sender">The engine that says it.</param>
-    /// <param name="Number">Counts its hellos: one that is overtaken by a later one says nothing any more.</param>
-    /// <param name="Heard">Whose hellos it hears.</param>
-    /// <param name="Mutual">Those of them who hear it, too.</param>
-    /// <param name="Alive">Hosts that it reaches, though it is together with no program there.</param>
-    /// <param name="Ring">The view that it is in; null before the first.</param>
-    /// <param name="Last">Number of the last message that it gave this view: its leader as ordered, a member as
-    /// said. What is missing up to here is lost.</param>
-    /// <param name="Broken">A view that it cannot be in: it missed a message of it. Its leader makes another.</param>
-    /// <param name="Led">The view, when it leads it.</param>
-    /// <param name="IsLeaving">Its program ends in order.</param>
+    /// <summary>A heartbeat with the sender's view of its peers. It is sent to every node periodically and whenever its
+    /// contents change.</summary>
+    /// <param name="Sender">The sending daemon.</param>
+    /// <param name="Number">The heartbeat's sequence number. A heartbeat that arrives after a later one is
+    /// ignored.</param>
+    /// <param name="Heard">The members whose heartbeats the sender receives.</param>
+    /// <param name="Mutual">The sender and those members that also receive its heartbeats.</param>
+    /// <param name="Alive">The hosts that the sender can reach although it has no two-way contact with a daemon
+    /// there.</param>
+    /// <param name="Ring">The ID of the sender's view; null before its first view.</param>
+    /// <param name="Last">The number of the last message in this view: the last one ordered if the sender is the
+    /// leader, and otherwise the last one submitted. A receiver that has fewer has lost a message.</param>
+    /// <param name="Broken">The ID of a view in which the sender lost a message. That view's leader must create a new
+    /// one.</param>
+    /// <param name="Led">The view, if the sender is its leader; otherwise null.</param>
+    /// <param name="IsLeaving">True if the sender is shutting down cleanly.</param>
     public sealed record Hello(
         LinkMember Sender, long Number, ValueList<LinkMember> Heard, ValueList<LinkMember> Mutual,
         ValueList<uint> Alive, RingId? Ring, long Last, RingId? Broken, View? Led, bool IsLeaving) : EngineMessage
     {
-        /// <summary>It says the same as another one, but for what is counted.</summary>
+        /// <summary>Returns true if another heartbeat has the same contents, ignoring the counters and the view that
+        /// they refer to.</summary>
         internal bool SaysSameAs(Hello other) =>
             Sender == other.Sender && Broken == other.Broken && IsLeaving == other.IsLeaving
             && Led?.Ring == other.Led?.Ring && Heard == other.Heard && Mutual == other.Mutual && Alive == other.Alive;
     }
 
-    /// <summary>The nodes as the sender knows them: whoever has an older list takes this one.</summary>
+    /// <summary>The sender's node list. A receiver with an older revision adopts it.</summary>
     public sealed record Nodes(NodeList List) : EngineMessage;
 
-    /// <summary>Where the sender belongs in Akka.Cluster.</summary>
+    /// <summary>The sender's Akka.Cluster join status.</summary>
     public sealed record Belongs(Belonging Belonging) : EngineMessage;
 
-    /// <summary>What Akka says to another program.</summary>
-    /// <param name="Call">In which of its calls.</param>
-    /// <param name="Number">Counts what each side says, from 1 on; 0 begins the call, a negative one ends it.</param>
-    /// <param name="Bytes">What it says.</param>
+    /// <summary>A frame of an Akka association.</summary>
+    /// <param name="Call">The association.</param>
+    /// <param name="Number">The sequence number in this direction, from 1. Zero opens the association, and a negative
+    /// number closes it.</param>
+    /// <param name="Bytes">Akka's payload.</param>
     public sealed record Carried(Call Call, long Number, ReadOnlyMemory<byte> Bytes) : EngineMessage;
 
-    /// <summary>A member to the leader: this wants a place in the order.</summary>
-    /// <param name="Ring">The view that both are in.</param>
-    /// <param name="Number">Counts what the member says in this view, from 1 on.</param>
-    /// <param name="Bytes">The message.</param>
+    /// <summary>Submits a member's multicast to the view's leader for ordering.</summary>
+    /// <param name="Ring">The ID of the view.</param>
+    /// <param name="Number">The member's sequence number in this view, from 1.</param>
+    /// <param name="Bytes">The payload.</param>
     public sealed record Say(RingId Ring, long Number, ReadOnlyMemory<byte> Bytes) : EngineMessage;
 
-    /// <summary>The leader to each member: this comes next.</summary>
-    /// <param name="Ring">The view.</param>
-    /// <param name="Number">Its place, from 1 on.</param>
-    /// <param name="Sender">Whose message it is.</param>
-    /// <param name="Bytes">The message.</param>
+    /// <summary>An ordered multicast, which the view's leader sends to each member.</summary>
+    /// <param name="Ring">The ID of the view.</param>
+    /// <param name="Number">The message's position in the view's total order, from 1.</param>
+    /// <param name="Sender">The member that submitted the message.</param>
+    /// <param name="Bytes">The payload.</param>
     public sealed record Order(RingId Ring, long Number, LinkMember Sender, ReadOnlyMemory<byte> Bytes) : EngineMessage;
 }
 
-/// <summary>Who is together: made by its leader, taken by its members as it is.</summary>
-/// <param name="Ring">Its name, which no other view ever has.</param>
-/// <param name="Members">Programs, ordered; each has a link to the leader.</param>
-/// <param name="Hosts">Nodes whose host is alive: those of the members, and those on which no program answers.</param>
+/// <summary>A membership of the embedded engine. Its leader creates it, and the members install it unchanged.</summary>
+/// <param name="Ring">The view's ID. Invariant: no other view ever has the same ID.</param>
+/// <param name="Members">The member daemons, sorted. Each has two-way contact with the leader.</param>
+/// <param name="Hosts">The nodes whose host is up: those of the members, and those on which no daemon responds.</param>
 public sealed record View(RingId Ring, ValueList<LinkMember> Members, ValueList<uint> Hosts)
 {
-    /// <summary>It is led by this program.</summary>
+    /// <summary>Returns true if the given daemon is this view's leader.</summary>
     public bool IsLedBy(LinkMember member) =>
         Ring.Representative == member.NodeId && (uint)(Ring.Sequence >> 32) == member.ProcessId;
 
-    /// <summary>The name of a view.</summary>
-    /// <param name="leader">Who leads it.</param>
-    /// <param name="count">How many it made before, and this one.</param>
+    /// <summary>Returns a view ID, made of the leader's node ID, its random process ID and a counter.</summary>
+    /// <param name="leader">The view's leader.</param>
+    /// <param name="count">The number of views that the leader has created, including this one.</param>
     public static RingId NameOf(LinkMember leader, uint count) =>
         new(leader.NodeId, ((ulong)leader.ProcessId << 32) | count);
 }

@@ -3,14 +3,29 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Engine.Views;
 
-/// <summary>Who leads, and which hosts are alive.</summary>
+/// <summary>Chooses the leader of a view and determines which hosts are up. The view's leader orders the engine's
+/// messages and need not be the leader of the epoch.</summary>
+/// <remarks>
+/// <para>The daemon with two-way contact to the most votes leads. If a single link fails, a node that reaches both ends
+/// then leads and relays their messages, so no node is excluded.</para>
+/// <para>A tie goes to the daemon that already leads the most votes, and then to the lowest node ID. Daemons with the
+/// same inputs therefore choose the same leader, and a returning node does not displace it.</para>
+/// <para>While peers disagree about their contacts, the only candidates are this daemon and peers that already lead a
+/// view. Otherwise this daemon could wait forever for a peer that follows a leader which this daemon cannot
+/// reach.</para>
+/// <para>A host counts as up if any member can reach it, even without a daemon. Otherwise a daemon restart would look
+/// like a host failure and cause immediate fencing.</para>
+/// <para>Unlike a Raft election, this choice needs no majority, and two leaders may exist at once. That is safe because
+/// commits depend on epochs, not on views.</para>
+/// </remarks>
 internal static class LeaderChecks
 {
-    /// <summary>Whoever hears most votes leads: with one broken cable it is somebody who hears both ends of it. Among
-    /// equals it is the one who leads most already, then the lowest number.</summary>
-    /// <param name="state">What this program knows.</param>
-    /// <param name="isAgreed">All who hear each other see the same: then each of them chooses the same one, whether it
-    /// leads already or not. Else one who leads nobody follows somebody whom this program may not hear.</param>
+    /// <summary>Returns the daemon that should lead: the one in contact with the most votes, then the one that already
+    /// leads the most votes, then the one with the lowest ID.</summary>
+    /// <param name="state">This engine's state.</param>
+    /// <param name="isAgreed">True if all peers in two-way contact report the same contacts, so all will choose the
+    /// same leader. If false, peers that lead no view are skipped, because they follow a leader that this daemon may
+    /// not reach.</param>
     public static LinkMember Choose(ViewState state, bool isAgreed)
     {
         var best = RankOf(state, state.Self, state.Mutual, state.IsLeading ? state.View : null);
@@ -27,8 +42,8 @@ internal static class LeaderChecks
         return best.Member;
     }
 
-    /// <summary>Hosts that are alive: one that answers any member is not lost, whatever became of its
-    /// program.</summary>
+    /// <summary>Returns the configured hosts that are up: those that this daemon or any of its two-way contacts can
+    /// reach, with or without a daemon.</summary>
     public static ValueList<uint> HostsOf(ViewState state)
     {
         var hosts = new SortedSet<uint>(state.Mutual.Select(member => member.NodeId));
@@ -42,15 +57,15 @@ internal static class LeaderChecks
         return hosts.Where(host => state.Nodes.Any(node => node.NodeId == host)).ToValueList();
     }
 
-    /// <summary>Hosts that this program reaches, beside those of the programs that it is together with: their kernel
-    /// answers, or the way is open in both directions to a program that is in no view with it.</summary>
+    /// <summary>Returns the hosts that are up apart from the two-way contacts: their kernel responds, or traffic flows
+    /// in both directions to a daemon that is not yet such a contact.</summary>
     public static ValueList<uint> AliveBeside(ViewState state) => state.Alive.Keys
         .Concat(state.Peers.Where(peer => !state.IsMutual(peer.Value)
             && (peer.Value.Hello.Heard.Contains(state.Self) || peer.Value.Hello.Alive.Contains(state.Self.NodeId)))
             .Select(peer => peer.Key))
         .Distinct().Order().ToValueList();
 
-    /// <summary>Votes of these nodes.</summary>
+    /// <summary>Returns the sum of the given nodes' votes.</summary>
     public static int VotesOf(ViewState state, IEnumerable<uint> nodes) =>
         nodes.Sum(number => state.Nodes.FirstOrDefault(node => node.NodeId == number)?.Votes ?? 0);
 

@@ -2,13 +2,25 @@ using Ha.Actors.Messaging;
 
 namespace Ha.Engine.Views;
 
-/// <summary>One order for the messages of a view: each member says its own to the leader, the leader gives them their
-/// places. Both ways are counted: what is missing is seen by the next message, or by the next hello, and breaks the
-/// view.</summary>
+/// <summary>Totally ordered multicast within one view, with the view's leader as a fixed sequencer. Members submit
+/// their messages to the leader, which numbers them and sends them to all members.</summary>
+/// <remarks>
+/// <para>Only the leader assigns positions, and members deliver strictly in that order. All members of a view therefore
+/// deliver a prefix of the same sequence, which the replication protocol relies on.</para>
+/// <para>Messages are numbered in both directions, and duplicates are ignored. A gap marks the view as broken instead
+/// of causing a retransmission. The leader then creates a new view, in which the replicas compare their logs, so no
+/// loss goes unnoticed.</para>
+/// <para>Heartbeats carry the message count. Otherwise the loss of the last message would stay undetected until another
+/// one was sent.</para>
+/// <para>A message is delivered only in the view in which it was ordered. Messages that arrive before their view is
+/// installed are buffered; otherwise the new view would break at once.</para>
+/// <para>Delivery is not a commit. The leader delivers a message to itself before any other member has received
+/// it.</para>
+/// </remarks>
 internal static class OrderMachine
 {
-    /// <summary>So many messages are kept of a view that this program has not taken yet: more than all members may have
-    /// under way. Without them the view breaks as soon as it is taken.</summary>
+    /// <summary>The maximum number of messages buffered for views that are not installed yet. If more arrive, they are
+    /// dropped and that view breaks once it is installed.</summary>
     private const int MostEarly = 256;
 
     public static ViewState OnMulticast(ViewState state, ReadOnlyMemory<byte> bytes, List<ViewEffect> effects)
@@ -24,6 +36,7 @@ internal static class OrderMachine
         return state with { Said = said };
     }
 
+    /// <summary>On the leader, orders a member's next message. A gap in the member's numbers breaks the view.</summary>
     public static ViewState OnSay(ViewState state, uint from, EngineMessage.Say say, List<ViewEffect> effects)
     {
         if (!state.IsLeading || state.View!.Ring != say.Ring || state.Broken == say.Ring
@@ -38,6 +51,8 @@ internal static class OrderMachine
             : Give(state with { Taken = state.Taken.SetItem(from, say.Number) }, sender, say.Bytes, effects);
     }
 
+    /// <summary>On a member, delivers the next ordered message. A gap in the leader's numbers breaks the
+    /// view.</summary>
     public static ViewState OnOrder(ViewState state, uint from, EngineMessage.Order order, List<ViewEffect> effects)
     {
         if (from != order.Ring.Representative || from == state.Self.NodeId || state.Broken == order.Ring)
@@ -59,7 +74,8 @@ internal static class OrderMachine
         return state with { Delivered = order.Number };
     }
 
-    /// <summary>What was kept of the view that this program has just taken.</summary>
+    /// <summary>Delivers the buffered messages of the view that was just installed, and discards those of its leader's
+    /// other views.</summary>
     public static ViewState TakeEarly(ViewState state, List<ViewEffect> effects)
     {
         var leader = state.View!.Ring.Representative;
@@ -72,8 +88,8 @@ internal static class OrderMachine
         return next;
     }
 
-    /// <summary>A hello says how many messages there were: the last ones may be missing, and no other will show it.
-    /// </summary>
+    /// <summary>Compares a heartbeat's message count with the local one and breaks the view if messages are missing. No
+    /// later message would reveal a loss at the end.</summary>
     public static ViewState OnCount(ViewState state, EngineMessage.Hello hello)
     {
         if (state.View is not { } view || view.Ring == state.Broken)
@@ -88,7 +104,8 @@ internal static class OrderMachine
         return isBroken ? state with { Broken = view.Ring } : state;
     }
 
-    // A leader may see sooner than this program that the one before it is gone.
+    // Buffers a message of a view that is not installed yet. A new leader may detect the old leader's failure, and
+    // start ordering, before this daemon does.
     private static ViewState Keep(ViewState state, EngineMessage.Order order)
     {
         if (state.Left.TryGetValue(order.Ring.Representative, out var left) && left == order.Ring)
@@ -101,6 +118,8 @@ internal static class OrderMachine
         return early.Count >= MostEarly ? state : state with { Early = early.Add(order) };
     }
 
+    /// <summary>Assigns the next position to a message, delivers it locally and sends it to the other
+    /// members.</summary>
     private static ViewState Give(
         ViewState state, LinkMember sender, ReadOnlyMemory<byte> bytes, List<ViewEffect> effects)
     {

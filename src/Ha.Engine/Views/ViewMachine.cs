@@ -4,15 +4,32 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Engine.Views;
 
-/// <summary>Who is together, as a function: no clock, no network. Every engine says whom it hears; when those who hear
-/// each other say the same, one of them makes a view, and the others take it. <see cref="OrderMachine"/> gives the
-/// messages of a view their order.</summary>
-/// <remarks>Views need not agree, and nothing is committed by them: epochs, promises and majorities stand above. What
-/// is owed is that a view has a name of its own, that its messages come in one order, and that none is lost in silence:
-/// a state that is not understood ends in a new view.</remarks>
+/// <summary>The embedded engine's membership protocol as a pure state machine, without clock or network access. Each
+/// engine announces in heartbeats which peers it receives. When the peers in two-way contact agree, one of them creates
+/// a view and the others install it. <see cref="OrderMachine"/> orders the messages of a view.</summary>
+/// <remarks>
+/// <para>Views commit nothing, and different nodes may be in overlapping views. Safety comes from the epochs and
+/// majorities of the replication layer. This layer guarantees only unique view IDs, one message order per view, and
+/// that any loss ends in a new view.</para>
+/// <para>A view's ID contains its leader's random process ID and a counter, so it is never reused. Otherwise a delayed
+/// message of an old view could be accepted in a new one.</para>
+/// <para>A view contains only daemons with two-way contact to the leader. A member behind a one-way link could
+/// otherwise stay in the view without being able to take part.</para>
+/// <para>The leader waits until its contacts agree, or for a short timeout. Otherwise one failure would cause a series
+/// of views, each of which starts a new epoch.</para>
+/// <para>A daemon never reinstalls a view that it has left, because it has missed that view's messages. It reports the
+/// view as broken instead.</para>
+/// <para>If the engine's own thread was paused, the pause is not counted against its peers. Otherwise it would declare
+/// them failed before reading their waiting heartbeats.</para>
+/// <para>A host whose kernel responds stays in the view's host list after its daemon exits, so a daemon restart is not
+/// treated as a host failure. A host whose daemon hangs is dropped after a longer timeout, so that it is fenced.</para>
+/// <para>A view is quorate if its hosts have a majority of the votes. One of two nodes is quorate only after it has
+/// seen both, like corosync's two_node with wait_for_all. Otherwise two nodes that boot without a link would both be
+/// quorate.</para>
+/// </remarks>
 public static class ViewMachine
 {
-    /// <summary>A program that has heard nobody yet.</summary>
+    /// <summary>Returns the initial state of an engine that has received no heartbeats.</summary>
     public static ViewState Start(LinkMember self, ValueList<LinkNode> nodes, TimeSpan now) => new()
     {
         Self = self,
@@ -22,7 +39,8 @@ public static class ViewMachine
         Mutual = [self],
     };
 
-    /// <summary>What becomes of the engine, and what is to be done, in order.</summary>
+    /// <summary>Processes one input and returns the new state and the effects, which the caller must perform in
+    /// order.</summary>
     public static (ViewState Next, ImmutableArray<ViewEffect> Effects) Step(
         ViewConfig config, ViewState state, ViewInput input, TimeSpan now)
     {
@@ -47,7 +65,7 @@ public static class ViewMachine
         return (next, [.. effects]);
     }
 
-    /// <summary>When time alone may change something: no later than the next hello.</summary>
+    /// <summary>Returns the time of the next timeout, which is no later than the next heartbeat.</summary>
     public static TimeSpan DueAt(ViewConfig config, ViewState state)
     {
         var due = state.HelloAt;
@@ -61,7 +79,7 @@ public static class ViewMachine
         return state.Broken is null ? due : Earlier(state, due, state.MadeAt + config.MendInterval);
     }
 
-    // What was due when this program last looked has had its turn.
+    // Returns the earlier deadline, ignoring one that had already passed at the last evaluation.
     private static TimeSpan Earlier(ViewState state, TimeSpan due, TimeSpan other) =>
         other > state.LookedAt && other < due ? other : due;
 
@@ -91,6 +109,7 @@ public static class ViewMachine
             ? next : Look(config, next, now, effects);
     }
 
+    /// <summary>Reevaluates the view if an ordering step has marked it as broken.</summary>
     private static ViewState Mended(
         ViewConfig config, ViewState before, ViewState next, TimeSpan now, List<ViewEffect> effects) =>
         next.Broken == before.Broken ? next : Look(config, next, now, effects);
@@ -133,7 +152,8 @@ public static class ViewMachine
             Alive = state.Alive.RemoveRange(state.Alive.Keys.Where(node => !IsKnown(node))),
             Stalled = state.Stalled.RemoveRange(state.Stalled.Keys.Where(node => !IsKnown(node))),
 
-            // Votes are counted once for each view.
+            // Quorum is computed only when a view is installed, so the leader forces a new view after the node list
+            // changes.
             Broken = state.IsLeading ? state.View!.Ring : state.Broken,
         };
         return Look(config, next, now, effects);
@@ -146,7 +166,8 @@ public static class ViewMachine
         return state with { Hellos = hello.Number };
     }
 
-    // Who stood still itself has heard nobody meanwhile: what waits to be read comes first.
+    // Handles a timer tick. If the tick is late, this engine was paused and has unread heartbeats, so the peers'
+    // timestamps are moved forward by the delay.
     private static ViewState OnTime(ViewConfig config, ViewState state, TimeSpan now, List<ViewEffect> effects)
     {
         var late = now - DueAt(config, state);
@@ -163,7 +184,8 @@ public static class ViewMachine
 
     private static TimeSpan Latest(TimeSpan at, TimeSpan now) => at < now ? at : now;
 
-    // All that follows from whom this program hears, and from what they say.
+    // Evaluates the current state: expires silent peers, chooses the leader, creates or installs a view, and sends
+    // heartbeats.
     private static ViewState Look(ViewConfig config, ViewState before, TimeSpan now, List<ViewEffect> effects)
     {
         var state = Forget(config, before, now);
@@ -177,6 +199,8 @@ public static class ViewMachine
             DisagreesSince = isAgreed ? null : state.DisagreesSince ?? now,
             LookedAt = now,
         };
+        // Act once all contacts agree, or once they have disagreed for too long. A new engine waits briefly for peers
+        // before it forms a view alone.
         var isReady = isAgreed ? state.View is not null || mutual.Count > 1 || state.Nodes.Count == 1
                 || now - state.StartedAt >= config.Agreement
             : now - state.DisagreesSince >= config.Agreement;
@@ -203,6 +227,7 @@ public static class ViewMachine
         };
     }
 
+    /// <summary>Creates a new view if the members or hosts have changed or the current view is broken.</summary>
     private static ViewState Lead(ViewConfig config, ViewState state, TimeSpan now, List<ViewEffect> effects)
     {
         var hosts = LeaderChecks.HostsOf(state);
@@ -227,13 +252,15 @@ public static class ViewMachine
             return state;
         }
 
-        // Who comes back to a view has missed some of it.
+        // This daemon left the view earlier and has missed messages, so it reports the view as broken instead of
+        // rejoining it.
         return state.Left.TryGetValue(leader.NodeId, out var left) && left == view.Ring
             ? state with { Broken = view.Ring }
             : OrderMachine.TakeEarly(Install(state, view, effects), effects);
     }
 
-    // The word on quorum comes first, so that the program never sees the new members in the view before.
+    // Installs a view. The quorum event comes first, so that the replica never combines the new members with the
+    // previous ring.
     private static ViewState Install(ViewState state, View view, List<ViewEffect> effects)
     {
         var votes = LeaderChecks.VotesOf(state, view.Hosts);
@@ -252,7 +279,7 @@ public static class ViewMachine
         };
     }
 
-    // A hello goes out when it is due, and at once when it says something new.
+    // Sends a heartbeat if one is due or its contents have changed.
     private static ViewState Greet(ViewConfig config, ViewState state, TimeSpan now, List<ViewEffect> effects)
     {
         var hello = HelloOf(state);
@@ -266,7 +293,7 @@ public static class ViewMachine
         {
             effects.Add(new ViewEffect.Send(node.NodeId, hello));
 
-            // Silence may be a program that stands still, or a host that is gone: its kernel knows.
+            // A silent peer may have a hung daemon or a failed host. Probe the host's kernel to distinguish the two.
             if (isDue && !(state.Peers.TryGetValue(node.NodeId, out var peer) && state.IsMutual(peer)
                 && now - peer.At < config.SilentAfter))
             {

@@ -4,167 +4,184 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Engine.Views;
 
-/// <summary>How patient an engine is.</summary>
-/// <param name="HelloInterval">How often it says hello.</param>
-/// <param name="LostAfter">Who was silent for so long is gone: several hellos.</param>
+/// <summary>The timeouts of the embedded engine.</summary>
+/// <param name="HelloInterval">The interval between heartbeats.</param>
+/// <param name="LostAfter">How long a peer may be silent before it is considered failed; several heartbeat
+/// intervals.</param>
 public sealed record ViewConfig(TimeSpan HelloInterval, TimeSpan LostAfter)
 {
-    /// <summary>How long a leader waits for the others to see what it sees. All hear the last word of a lost host
-    /// within one hello of each other; after this time they do see different things, as where one cable is
-    /// broken.</summary>
+    /// <summary>How long an engine waits for its peers to report the same contacts. All peers detect a failed host
+    /// within one heartbeat interval of each other, so a longer disagreement is real, as with one broken
+    /// link.</summary>
     public TimeSpan Agreement => HelloInterval * 1.5;
 
-    /// <summary>Who is silent for so long is asked whether its host is alive: the answer is there before it counts as
-    /// lost.</summary>
+    /// <summary>How long a peer may be silent before its host is probed. The result then arrives before the peer is
+    /// considered failed.</summary>
     public TimeSpan SilentAfter => LostAfter / 2;
 
-    /// <summary>A program that stands still for so long takes its host with it: for all that anybody can tell, whatever
-    /// else runs there stands still, too. One that was ended comes back by itself, and has longer.</summary>
+    /// <summary>How long a daemon may hang before its host is considered failed too, because its resources may be hung
+    /// as well. A daemon that has exited is restarted automatically, and this limit does not apply to it.</summary>
     public TimeSpan StalledAfter => LostAfter * 5;
 
-    /// <summary>Views that mend a loss are at least so far apart: a bad wire must not keep everybody busy.</summary>
+    /// <summary>The minimum interval between views that are created to repair message loss, so that a lossy link does
+    /// not keep the cluster busy.</summary>
     public TimeSpan MendInterval => HelloInterval / 2;
 }
 
-/// <summary>What an engine knows.</summary>
+/// <summary>The complete, immutable state of <see cref="ViewMachine"/>.</summary>
 public sealed record ViewState
 {
-    /// <summary>This program.</summary>
+    /// <summary>This daemon's identity.</summary>
     public required LinkMember Self { get; init; }
 
     /// <summary>The configured nodes.</summary>
     public required ValueList<LinkNode> Nodes { get; init; }
 
-    /// <summary>When it started.</summary>
+    /// <summary>The time when the engine started.</summary>
     public required TimeSpan StartedAt { get; init; }
 
-    /// <summary>Programs that are members of the cluster: no other one is in a view.</summary>
+    /// <summary>The daemons that are members of the Akka cluster. A peer counts as a two-way contact only if it is
+    /// listed here.</summary>
     public ValueList<LinkMember> Members { get; init; } = [];
 
-    /// <summary>The last hello of each node, while it counts; also of programs that are no members.</summary>
+    /// <summary>The latest unexpired heartbeat of each other node, including daemons that are not members. Invariant:
+    /// the keys are configured nodes and never this node.</summary>
     public ImmutableSortedDictionary<uint, Peer> Peers { get; init; } = ImmutableSortedDictionary<uint, Peer>.Empty;
 
-    /// <summary>When the kernel of a host last answered, for hosts without a program that is heard.</summary>
+    /// <summary>The time when each host's kernel last responded. It shows that a host is up while its daemon is
+    /// silent.</summary>
     public ImmutableSortedDictionary<uint, TimeSpan> Alive { get; init; } =
         ImmutableSortedDictionary<uint, TimeSpan>.Empty;
 
-    /// <summary>When programs were last heard that say nothing any more, and were not ended.</summary>
+    /// <summary>The time of the last heartbeat of each daemon that went silent without exiting.</summary>
     public ImmutableSortedDictionary<uint, TimeSpan> Stalled { get; init; } =
         ImmutableSortedDictionary<uint, TimeSpan>.Empty;
 
-    /// <summary>Who hears this program and is heard, itself among them.</summary>
+    /// <summary>This daemon and the members with which it has two-way contact, sorted. Invariant: it always contains
+    /// <see cref="Self"/>.</summary>
     public ValueList<LinkMember> Mutual { get; init; } = [];
 
-    /// <summary>Who is to lead.</summary>
+    /// <summary>The daemon that was last chosen to lead; null before the first choice.</summary>
     public LinkMember? Leader { get; init; }
 
-    /// <summary>The view that it is in.</summary>
+    /// <summary>The installed view; null before the first. Invariant: it contains this daemon.</summary>
     public View? View { get; init; }
 
-    /// <summary>A view of which a message is lost, or which this program left: it is not in it, nor will be.</summary>
+    /// <summary>The ID of a view that must be replaced, for example because a message was lost or this daemon left it.
+    /// Invariant: while a view is marked here, no message is sent or delivered in it.</summary>
     public RingId? Broken { get; init; }
 
-    /// <summary>The last view of each leader that this program was in: it never comes back to one.</summary>
+    /// <summary>For each leader, the last of its views that this daemon left. That view is never installed
+    /// again.</summary>
     public ImmutableSortedDictionary<uint, RingId> Left { get; init; } = ImmutableSortedDictionary<uint, RingId>.Empty;
 
-    /// <summary>Since when the others see something else.</summary>
+    /// <summary>The time since which the two-way contacts have disagreed about their contacts; null while they
+    /// agree.</summary>
     public TimeSpan? DisagreesSince { get; init; }
 
-    /// <summary>When it last judged whom it hears.</summary>
+    /// <summary>The time of the last evaluation of peers and leader.</summary>
     public TimeSpan LookedAt { get; init; }
 
-    /// <summary>How many messages of this view were delivered; for the leader, ordered.</summary>
+    /// <summary>The number of messages delivered in this view; on the leader, also the number ordered. Invariant: it
+    /// starts at 0 in each view and grows by one per message.</summary>
     public long Delivered { get; init; }
 
-    /// <summary>How many this program has said in this view.</summary>
+    /// <summary>The number of messages that this daemon has submitted to the leader in this view.</summary>
     public long Said { get; init; }
 
-    /// <summary>For the leader: how many it took from each member.</summary>
+    /// <summary>On the leader, the number of messages accepted from each member in this view. Invariant: each count
+    /// grows by one per message, without gaps.</summary>
     public ImmutableSortedDictionary<uint, long> Taken { get; init; } = ImmutableSortedDictionary<uint, long>.Empty;
 
-    /// <summary>Messages of a view that this program has not taken yet.</summary>
+    /// <summary>The ordered messages of views that are not installed yet. Invariant: they belong to at most one view
+    /// per leader.</summary>
     public ImmutableList<EngineMessage.Order> Early { get; init; } = [];
 
-    /// <summary>How many views it made.</summary>
+    /// <summary>The number of views that this daemon has created. Invariant: it only increases, which keeps view IDs
+    /// unique.</summary>
     public uint ViewsMade { get; init; }
 
-    /// <summary>When it last made one.</summary>
+    /// <summary>The time when this daemon last created a view.</summary>
     public TimeSpan MadeAt { get; init; }
 
-    /// <summary>How many hellos it said.</summary>
+    /// <summary>The sequence number of the last heartbeat sent. Invariant: it only increases.</summary>
     public long Hellos { get; init; }
 
-    /// <summary>When the next one is due.</summary>
+    /// <summary>The time when the next periodic heartbeat is due.</summary>
     public TimeSpan HelloAt { get; init; }
 
-    /// <summary>What it said in the last one beside numbers: another word goes out at once.</summary>
+    /// <summary>The last heartbeat sent. If the contents change, a new one is sent immediately.</summary>
     public EngineMessage.Hello? LastHello { get; init; }
 
-    /// <summary>All configured nodes were together since this program started: one of two may go on alone.</summary>
+    /// <summary>True if this daemon has had two-way contact with all configured nodes at once since it started. One of
+    /// two nodes is then quorate alone.</summary>
     public bool HasSeenAll { get; init; }
 
-    /// <summary>Messages can be handed over.</summary>
+    /// <summary>True if a view is installed and not broken, so multicasts can be sent.</summary>
     public bool CanSend => View is { } view && view.Ring != Broken;
 
-    /// <summary>A member that is heard, and hears this program.</summary>
+    /// <summary>Returns true if the peer is a member and its heartbeat lists this daemon, which proves two-way
+    /// contact.</summary>
     public bool IsMutual(Peer peer) => Members.Contains(peer.Hello.Sender) && peer.Hello.Heard.Contains(Self);
 
-    /// <summary>This program leads the view that it is in.</summary>
+    /// <summary>True if this daemon is the leader of its installed view.</summary>
     public bool IsLeading => View is { } view && view.IsLedBy(Self);
 }
 
-/// <summary>Another node's engine.</summary>
-/// <param name="Hello">What it said last.</param>
-/// <param name="At">When.</param>
+/// <summary>The latest heartbeat from another node.</summary>
+/// <param name="Hello">The heartbeat.</param>
+/// <param name="At">The time when it was received.</param>
 public sealed record Peer(EngineMessage.Hello Hello, TimeSpan At);
 
-/// <summary>What can happen to an engine.</summary>
+/// <summary>An input to <see cref="ViewMachine"/>.</summary>
 public abstract record ViewInput
 {
     private ViewInput()
     {
     }
 
-    /// <summary>A node's engine said something.</summary>
+    /// <summary>A message arrived from another node's engine.</summary>
     public sealed record Received(uint From, EngineMessage Message) : ViewInput;
 
-    /// <summary>The members of the cluster, as this program knows.</summary>
+    /// <summary>The member list of the Akka cluster changed.</summary>
     public sealed record MembersKnown(ValueList<LinkMember> Members) : ViewInput;
 
-    /// <summary>The kernel of a host answered.</summary>
-    /// <param name="Node">Whose.</param>
-    /// <param name="IsEmpty">It refused a connection, or ended one: the program that was there is not any more.</param>
+    /// <summary>A host's kernel responded, so the host is up.</summary>
+    /// <param name="Node">The host's node ID.</param>
+    /// <param name="IsEmpty">True if the kernel refused or closed the connection, which shows that no daemon is running
+    /// there.</param>
     public sealed record HostAnswered(uint Node, bool IsEmpty) : ViewInput;
 
-    /// <summary>All connections of this program were ended by its host: it is gone, and its host is there.</summary>
+    /// <summary>A peer's host closed all of that daemon's connections, so the daemon has exited and the host is
+    /// up.</summary>
     public sealed record ProgramEnded(LinkMember Program) : ViewInput;
 
-    /// <summary>This program has a message for all.</summary>
+    /// <summary>The local replica submits a message for all members.</summary>
     public sealed record Multicast(ReadOnlyMemory<byte> Bytes) : ViewInput;
 
-    /// <summary>The configured nodes are others now.</summary>
+    /// <summary>The configured node list changed.</summary>
     public sealed record NodesChanged(ValueList<LinkNode> Nodes) : ViewInput;
 
-    /// <summary>This program ends in order.</summary>
+    /// <summary>This daemon is shutting down cleanly.</summary>
     public sealed record Leave : ViewInput;
 
-    /// <summary>Time went by.</summary>
+    /// <summary>A timer tick, on which timeouts are checked.</summary>
     public sealed record TimePassed : ViewInput;
 }
 
-/// <summary>What an engine wants done.</summary>
+/// <summary>A side effect that <see cref="ViewMachine"/> asks its link to perform.</summary>
 public abstract record ViewEffect
 {
     private ViewEffect()
     {
     }
 
-    /// <summary>To one node, in the order of the effects.</summary>
+    /// <summary>Sends a message to one node, in the order of the effects.</summary>
     public sealed record Send(uint To, EngineMessage Message) : ViewEffect;
 
-    /// <summary>Find out whether the kernel of this node's host answers.</summary>
+    /// <summary>Probes whether the kernel of a node's host responds.</summary>
     public sealed record Ask(uint Node) : ViewEffect;
 
-    /// <summary>To the program.</summary>
+    /// <summary>Passes an event to the local replica.</summary>
     public sealed record Tell(LinkEvent Event) : ViewEffect;
 }

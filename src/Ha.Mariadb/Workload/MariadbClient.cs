@@ -6,22 +6,21 @@ using MySqlConnector;
 
 namespace Ha.Mariadb.Workload;
 
-/// <summary>One client: a connection of its own, made anew whenever it breaks.</summary>
-/// <param name="plan">What the run does.</param>
-/// <param name="knock">How it finds out that somebody is there.</param>
-/// <param name="firstPatience">How long it waits for a connection before it tries another.</param>
-/// <param name="time">The clock of the run.</param>
-/// <param name="began">When the run began, by that clock.</param>
+/// <summary>One MariaDB client of the failover test. It has its own connection and reconnects whenever that
+/// breaks.</summary>
+/// <param name="knock">Detects when the server's port is reachable.</param>
+/// <param name="firstPatience">The initial timeout of a connection attempt.</param>
+/// <param name="began">The timestamp at which the test started.</param>
 internal sealed class MariadbClient(
     WorkloadPlan plan, WorkloadKnock knock, TimeSpan firstPatience, TimeProvider time, long began) : IDisposable
 {
-    // MariaDB alone reads what is in the first kind of comment, MySQL alone what is in the second.
+    // Executable comments: only MariaDB runs the /*M! form, and only MySQL runs the /*!80000 form.
     private const string Position = "/*M! @@global.gtid_binlog_pos */ /*!80000 @@global.gtid_executed */";
     private const string Written = "/*M! @@last_gtid */ /*!80000 @@global.gtid_executed */";
 
     private MySqlConnection? _connection;
 
-    /// <summary>Appends rows until it is cancelled; a number is tried until it is acknowledged.</summary>
+    /// <summary>Inserts numbered rows until canceled, retrying each row until it is acknowledged.</summary>
     public async Task<List<ServerAttempt>> Write(int writer, CancellationToken cancel)
     {
         var attempts = new List<ServerAttempt>();
@@ -47,7 +46,7 @@ internal sealed class MariadbClient(
         return attempts;
     }
 
-    /// <summary>Looks at the table until it is cancelled.</summary>
+    /// <summary>Repeatedly reads each writer's highest row number until canceled.</summary>
     public async Task<List<ServerRead>> Read(CancellationToken cancel)
     {
         var reads = new List<ServerRead>();
@@ -77,7 +76,7 @@ internal sealed class MariadbClient(
 
     private TimeSpan Now => time.GetElapsedTime(began);
 
-    // All rows of all results.
+    // Runs the statements and returns the rows of all result sets.
     private async Task<(AttemptOutcome Outcome, List<string[]> Rows, string Error)> Ask(
         string text, CancellationToken cancel)
     {
@@ -92,7 +91,7 @@ internal sealed class MariadbClient(
                     .ConfigureAwait(false);
             }
 
-            // A server that is gone does not answer a cancellation either: the attempt is left to itself then.
+            // An unreachable server would not respond to a cancellation either, so on timeout the query is abandoned.
             isSent = true;
             return (AttemptOutcome.Acknowledged, await Once(_connection, text).WaitAsync(plan.AttemptTimeout, time).ConfigureAwait(false), "");
         }
@@ -104,7 +103,8 @@ internal sealed class MariadbClient(
         catch (MySqlException refused) when (refused.SqlState is { Length: > 0 } && refused.ErrorCode is
             MySqlErrorCode.OptionPreventsStatement or MySqlErrorCode.AccessDenied or MySqlErrorCode.NoSuchTable)
         {
-            // Read-only: the server surely did not do it.
+            // The server rejected the statement, for example because it is read-only, so the write definitely did not
+            // happen.
             Drop();
             return (AttemptOutcome.Failed, [], $"{refused.Number} {refused.Message}");
         }

@@ -4,7 +4,8 @@ using MySqlConnector;
 
 namespace Ha.Mariadb.Workload;
 
-/// <summary>A run against MariaDB or MySQL: makes the table, runs the clients, reads what is there.</summary>
+/// <summary>The <c>ha test failover</c> workload for MariaDB and MySQL: creates the test table, runs the clients, and
+/// reads back the final rows.</summary>
 public static class MariadbWorkload
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
@@ -12,8 +13,8 @@ public static class MariadbWorkload
     private static readonly TimeSpan s_longestPatience = TimeSpan.FromSeconds(2);
 
     /// <inheritdoc cref="WorkloadRunner"/>
-    /// <exception cref="MySqlException">No server could be reached at the beginning, or none accepted writes within the
-    /// time after the end.</exception>
+    /// <exception cref="MySqlException">No server was reachable at the start, or none accepted writes within the settle
+    /// timeout after the end.</exception>
     public static async Task<WorkloadHistory> Run(
         WorkloadPlan plan, Func<CancellationToken, Task> during, TimeProvider time, CancellationToken cancel)
     {
@@ -37,7 +38,7 @@ public static class MariadbWorkload
         var length = time.GetElapsedTime(began);
         clients.ForEach(client => client.Dispose());
 
-        // Only a primary that commits shows what is really there.
+        // Commit one write first, so that the final rows are read from a working primary.
         await Settled(plan, $"replace into {TableOf(plan)} values (0, 0, 0)", plan.SettleTimeout, time).ConfigureAwait(false);
         var rows = await Tried(
             plan, (connection, _) => Rows(plan, connection), plan.SettleTimeout, plan.SettleTimeout,
@@ -45,20 +46,18 @@ public static class MariadbWorkload
         return ServerTimelines.History(attempts, reads, rows, length);
     }
 
-    /// <summary>Takes the table away.</summary>
-    /// <param name="plan">What the run did.</param>
-    /// <param name="time">The clock.</param>
+    /// <summary>Drops the test table.</summary>
     public static Task Clean(WorkloadPlan plan, TimeProvider time) => Settled(
         plan, $"drop table if exists {TableOf(plan)}", TimeSpan.Zero, time);
 
-    /// <summary>The table, with its database.</summary>
+    /// <summary>Returns the test table's name, qualified with its database.</summary>
     internal static string TableOf(WorkloadPlan plan) => $"`{plan.Database.Replace("`", "``", StringComparison.Ordinal)}`.{plan.Table}";
 
-    /// <summary>Connects to the server that accepts writes: where the plan names one host, to that.</summary>
-    /// <remarks>It knocks only where nobody answered: a server counts who comes and says nothing, and turns his host
-    /// away in the end.</remarks>
-    /// <exception cref="OperationCanceledException">Its time was over.</exception>
-    /// <exception cref="MySqlException">It was reached, and does not know this user.</exception>
+    /// <summary>Connects to the writable server, or to the plan's host if it names only one.</summary>
+    /// <remarks>The port is probed only after a connection attempt has timed out, because the server counts connections
+    /// without a handshake and eventually blocks the client's host.</remarks>
+    /// <exception cref="OperationCanceledException">The time limit expired.</exception>
+    /// <exception cref="MySqlException">The server rejected the login.</exception>
     internal static async Task<MySqlConnection> Open(
         WorkloadPlan plan, WorkloadKnock knock, TimeSpan firstPatience, CancellationToken cancel)
     {
@@ -83,7 +82,7 @@ public static class MariadbWorkload
             }
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {
-                // The address is nobody's now, or moved while it was asked for; or the server is slow.
+                // Timed out: no node holds the virtual IP, the IP moved during the attempt, or the server is slow.
                 limit = limit < s_longestPatience ? limit * 2 : limit;
                 await (hosts.Count == 1 ? knock.At(hosts[0], cancel) : Task.CompletedTask).ConfigureAwait(false);
             }
@@ -100,14 +99,14 @@ public static class MariadbWorkload
         }
     }
 
-    /// <summary>Closes a connection: that may wait for a server that does not answer, so on a thread that nobody else
-    /// needs.</summary>
+    /// <summary>Closes a connection on a dedicated thread, because closing can block on an unresponsive
+    /// server.</summary>
     internal static void Close(MySqlConnection? connection) => _ = connection is null ? Task.CompletedTask
         : Task.Factory.StartNew(
             connection.Dispose, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    // How long a client waits for a connection before it tries another: as long as it takes when all connect at once.
-    // With TLS that is work, and who gives up too soon only adds to it.
+    // Estimates the connection timeout as the time needed when all clients connect at once. TLS handshakes are
+    // expensive, and clients that retry too early only add load.
     private static async Task<TimeSpan> Measure(WorkloadPlan plan, WorkloadKnock knock, TimeProvider time)
     {
         if (plan.Host.Contains(',', StringComparison.Ordinal))
@@ -118,7 +117,8 @@ public static class MariadbWorkload
         using var patience = new CancellationTokenSource(s_patience, time);
         try
         {
-            // A knock that has never had an answer takes the way for a long one, and asks only once a second.
+            // Probe the port once now. Until a probe has succeeded, it assumes a slow network and backs off to one
+            // attempt per second.
             await knock.At(WorkloadKnock.PlaceOf(plan.Host.Trim(), plan.Port), patience.Token).ConfigureAwait(false);
             var began = time.GetTimestamp();
             Close(await Open(plan, knock, s_longestPatience, patience.Token).ConfigureAwait(false));
@@ -137,7 +137,8 @@ public static class MariadbWorkload
         return Convert.ToString(await command.ExecuteScalarAsync().ConfigureAwait(false), CultureInfo.InvariantCulture) is not ("0" or "OFF");
     }
 
-    // A timeout of the library's own would end by KILL QUERY, which lets a commit through that waits for its copy.
+    // The command timeout is disabled because MySqlConnector enforces it with KILL QUERY, which would let a commit
+    // succeed without a replica's acknowledgment.
     private static string WordsOf(WorkloadPlan plan, (string Host, int Port) host) => new MySqlConnectionStringBuilder
     {
         Server = host.Host,
@@ -176,7 +177,8 @@ public static class MariadbWorkload
         },
         s_patience, limit, time);
 
-    // A server may go away while it answers, or stand still.
+    // Retries until the limit, with a timeout on each attempt, because a server can fail or hang in the middle of a
+    // request.
     private static async Task<T> Tried<T>(
         WorkloadPlan plan, Func<MySqlConnection, CancellationToken, Task<T>> act, TimeSpan each,
         TimeSpan limit, TimeProvider time)
@@ -184,7 +186,8 @@ public static class MariadbWorkload
         var began = time.GetTimestamp();
         var knock = new WorkloadKnock(plan, time);
 
-        // No gap is measured here: there is a hurry only where other hosts wait for their turn.
+        // Downtime is not being measured here, so a short connection timeout is needed only if there are other hosts to
+        // try.
         var firstPatience = plan.Host.Contains(',', StringComparison.Ordinal) ? s_firstPatience : s_longestPatience;
         while (true)
         {

@@ -3,24 +3,26 @@ using Ha.Resources.Database.Workload;
 
 namespace Ha.Mariadb.Workload;
 
-/// <summary>An attempt, and what its answer said of the server.</summary>
-/// <param name="Attempt">As every kind of client has it, without a timeline.</param>
-/// <param name="Server">The server's number; 0 without an answer.</param>
-/// <param name="Number">The transaction's number.</param>
+/// <summary>A write attempt together with the server that handled it.</summary>
+/// <param name="Attempt">The database-independent result, whose timeline is not yet set.</param>
+/// <param name="Server">The <c>server_id</c>; 0 if there was no response.</param>
+/// <param name="Number">The transaction number.</param>
 internal sealed record ServerAttempt(WorkloadAttempt Attempt, uint Server, ulong Number);
 
-/// <summary>A look at the table, and at which server's, after which transaction.</summary>
+/// <summary>A read of the test table, with the <c>server_id</c> and the latest transaction number of the server that
+/// handled it.</summary>
 internal sealed record ServerRead(WorkloadRead Read, uint Server, ulong Number);
 
-/// <summary>A row, and the server that it was written on.</summary>
+/// <summary>A row of the test table, with the <c>server_id</c> of the server that wrote it.</summary>
 internal sealed record ServerRow(int Writer, int Number, uint Server);
 
-/// <summary>Finds out who was primary when: pure. MariaDB does not count promotions, but its transactions have numbers
-/// that grow over all of them. A timeline is a stretch of numbers that one server gave; two servers that accept writes
-/// at once give numbers in turn, and each turn is a timeline that comes back after it was over.</summary>
+/// <summary>Derives PostgreSQL-style timelines from the results of a MariaDB failover test.</summary>
+/// <remarks>MariaDB does not count promotions, but its transaction numbers increase across them. A timeline is a
+/// consecutive range of numbers assigned by one server. If two servers accept writes at once, their numbers interleave,
+/// which shows up as a timeline that acknowledges writes after a later one has begun.</remarks>
 internal static class ServerTimelines
 {
-    /// <summary>The history, with timelines.</summary>
+    /// <summary>Returns the test history with a timeline assigned to every acknowledged write, read and row.</summary>
     public static WorkloadHistory History(
         IReadOnlyList<ServerAttempt> attempts, IReadOnlyList<ServerRead> reads, IReadOnlyList<ServerRow> rows,
             TimeSpan length)
@@ -36,7 +38,8 @@ internal static class ServerTimelines
             }
         }
 
-        // The last one of that server that had begun; its first one for who came before any row of it.
+        // Returns that server's latest timeline starting at or before the transaction number, or its first timeline if
+        // the number precedes all of its writes.
         int TimelineOf(uint server, ulong number)
         {
             var last = begins.FindLastIndex(one => one.Server == server && one.Number <= number);

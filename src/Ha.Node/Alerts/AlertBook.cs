@@ -1,22 +1,22 @@
 namespace Ha.Node.Alerts;
 
-/// <summary>The events that somebody may still have to be told of. Every node keeps it, since any may be the next to
-/// tell.</summary>
-/// <param name="past">Has what was before the first one here; null on a node that keeps no history.</param>
+/// <summary>In-memory queue of alert events that may still have to be delivered. Every node keeps one, because any node
+/// can become the coordinator.</summary>
+/// <param name="past">Rebuilds events older than the queue; null on a node that keeps no history.</param>
 internal sealed class AlertBook(AlertPast? past)
 {
-    /// <summary>How many events are kept in memory, some 4 MB: a thousand resources that move twice.</summary>
+    /// <summary>Maximum number of events in memory (about 4 MB): enough for 1,000 resources to move twice.</summary>
     public const int Limit = 4096;
 
     private readonly Lock _gate = new();
     private readonly Queue<AlertEntry> _entries = new();
     private TaskCompletionSource _grown = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    // Every event with a number above the one, and up to the other, is here.
+    // The queue holds every event numbered in the range (_above, _through].
     private long _above;
     private long _through;
 
-    /// <summary>Of what happened up to a change nothing is known here.</summary>
+    /// <summary>Clears the queue and restarts it after the given log index.</summary>
     public void BeginAfter(long index)
     {
         lock (_gate)
@@ -26,7 +26,8 @@ internal sealed class AlertBook(AlertPast? past)
         }
     }
 
-    /// <summary>Adds the events of a change; there were none since the last call.</summary>
+    /// <summary>Appends the events of a log entry. The log entries since the previous call must have produced no
+    /// events.</summary>
     public void Add(long index, IEnumerable<AlertEntry> entries)
     {
         lock (_gate)
@@ -43,7 +44,8 @@ internal sealed class AlertBook(AlertPast? past)
         }
     }
 
-    /// <summary>The number before the first event that is no older than a time.</summary>
+    /// <summary>Returns the number just before the first event at or after the given time, or the end of the queue if
+    /// there is no such event.</summary>
     public long Before(DateTimeOffset at)
     {
         lock (_gate)
@@ -52,7 +54,7 @@ internal sealed class AlertBook(AlertPast? past)
         }
     }
 
-    /// <summary>The events in memory with a higher number.</summary>
+    /// <summary>Returns the queued events whose number is greater than <paramref name="number"/>.</summary>
     public IReadOnlyList<AlertEntry> Above(long number)
     {
         lock (_gate)
@@ -61,7 +63,8 @@ internal sealed class AlertBook(AlertPast? past)
         }
     }
 
-    /// <summary>What comes after a number, as soon as there is something.</summary>
+    /// <summary>Returns the events after the given number, waiting until the queue has advanced past it. Events that
+    /// are no longer in memory are read from the history.</summary>
     public async Task<AlertPage> After(long number, CancellationToken cancel)
     {
         while (true)

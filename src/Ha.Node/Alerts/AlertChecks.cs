@@ -3,19 +3,18 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Alerts;
 
-/// <summary>Something of which people may want to be told.</summary>
-/// <param name="Kind">node, fencing, resource or attribute, as Pacemaker calls them.</param>
-/// <param name="Node">Where.</param>
-/// <param name="Details">What else a program is told, by its name without CRM_alert_.</param>
+/// <summary>A cluster event that can trigger an alert.</summary>
+/// <param name="Kind">Pacemaker's alert kind: node, fencing, resource or attribute.</param>
+/// <param name="Node">The node that the event concerns.</param>
+/// <param name="Details">Further environment variables for alert agents, keyed by name without the CRM_alert_
+/// prefix.</param>
 internal sealed record AlertEvent(string Kind, string Node, ValueMap<string> Details);
 
-/// <summary>What an alert program hears of. Source: "Pacemaker Explained", alerts.</summary>
+/// <summary>Derives alert events from committed changes. Source: "Pacemaker Explained", alerts.</summary>
 internal static class AlertChecks
 {
-    /// <summary>What follows from a committed change.</summary>
-    /// <param name="change">The change.</param>
-    /// <param name="before">The status right before it.</param>
-    /// <param name="after">The status right after it.</param>
+    /// <summary>Returns the alert events of a committed change, given the cluster status immediately before and after
+    /// it.</summary>
     public static IEnumerable<AlertEvent> Of(CibChange change, Status before, Status after) =>
         change is CibChange.StartEpoch or CibChange.RecordFencing or CibChange.ConfirmOff
             ? Of(change, after)
@@ -23,8 +22,8 @@ internal static class AlertChecks
                 .Concat(MembersOf(after).Except(MembersOf(before)).Select(node => OfNode(node, "member")))
             : Of(change, after);
 
-    /// <summary>The node that coordinated before an epoch began, where that is another one whose program goes on; else
-    /// null.</summary>
+    /// <summary>Returns the previous epoch's coordinator if it is another node and its daemon is still running;
+    /// otherwise null.</summary>
     public static string? Predecessor(Status before, Status after, string self) => after.Nodes.FirstOrDefault(node =>
         (node.Id == before.CoordinatorId || node.Name == before.CoordinatorId)
         && node.Name != self && node.IsProcessUp == true)?.Name;
@@ -40,13 +39,13 @@ internal static class AlertChecks
         CibChange.ConfirmOff confirm => [new AlertEvent("fencing", confirm.Node, Map(
             ("task", "off"), ("rc", "0"), ("desc", $"{confirm.Person} vouches that {confirm.Node} is off")))],
         CibChange.RecordResult result when !IsExpectedMonitor(result) => [OfResult(result)],
-        // Names with # are the nodes' own notes.
+        // Attributes whose names start with # are internal.
         CibChange.SetAttribute set when !set.Name.StartsWith('#') => [new AlertEvent("attribute", set.Node, Map(
             ("attribute_name", set.Name), ("attribute_value", set.Value ?? "")))],
         _ => [],
     };
 
-    /// <summary>An alert asks for this kind of event.</summary>
+    /// <summary>True if the alert subscribes to this event. Attribute events must be selected explicitly.</summary>
     public static bool IsAsked(Alert alert, AlertEvent happened) => happened.Kind switch
     {
         "attribute" => alert.Events.Contains("attributes")
@@ -84,7 +83,7 @@ internal static class AlertChecks
             })));
     }
 
-    // A look that finds what was expected is no news.
+    // A monitor that returns the expected result does not trigger an alert.
     private static bool IsExpectedMonitor(CibChange.RecordResult result) => result is
     {
         Failure: null,

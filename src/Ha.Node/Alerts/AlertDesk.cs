@@ -6,22 +6,25 @@ using Ha.Node.Events;
 
 namespace Ha.Node.Alerts;
 
-/// <summary>Of one alert: how many notices were told, were lost, and wait.</summary>
+/// <summary>The numbers of delivered, lost and pending notifications of one alert.</summary>
 internal sealed record AlertCounts(string Alert, long Told, long Lost, int Waiting)
 {
-    /// <summary>Both together.</summary>
+    /// <summary>Returns the sum of both sets of counts.</summary>
     public AlertCounts With(AlertCounts other) =>
         new(Alert, Told + other.Told, Lost + other.Lost, Waiting + other.Waiting);
 }
 
-/// <summary>Tells people of events by `alerts { }`. Every node numbers the events alike, and the cluster's log says up
-/// to which number each recipient was told. The coordinator goes on from there, whoever was it before.</summary>
+/// <summary>Sends the alerts configured in <c>alerts { }</c>. All nodes number events identically, and a
+/// <see cref="AlertMark"/> in the replicated log records how far each recipient has been served. A new coordinator
+/// resumes delivery from that cursor.</summary>
 internal sealed class AlertDesk : IDisposable
 {
-    // The mark follows the log where nothing is to be told, too: no node has to look far back to learn that.
+    // The cursor also advances, every this many log entries, when there is nothing to send. A new coordinator then
+    // never has to search far back in the history.
     private const int ChangesBetweenMarks = 500;
 
-    // What a coordinator that is gone may not have told any more, where nobody left a mark.
+    // Without a cursor, a new coordinator sends the events of this period, which its predecessor may not have
+    // delivered.
     private static readonly TimeSpan s_inherited = TimeSpan.FromSeconds(5);
 
     private readonly AlertHands _hands;
@@ -30,7 +33,8 @@ internal sealed class AlertDesk : IDisposable
     private readonly ConcurrentDictionary<string, AlertCounts> _counts = new(StringComparer.Ordinal);
     private readonly EventTimes _times = new();
 
-    // All marks that were heard of. The state forgets that of a node which is fenced, leaves, or starts anew.
+    // All cursors seen so far, merged. They are kept here because the CIB drops a node's cursor when the node is
+    // fenced, leaves or restarts.
     private AlertMark? _mark;
     private AlertShift? _shift;
     private string? _predecessor;
@@ -38,20 +42,19 @@ internal sealed class AlertDesk : IDisposable
     private long _askedAt;
     private bool _isOver;
 
-    /// <summary>Begins.</summary>
-    /// <param name="past">The node's history; null where it keeps none.</param>
-    /// <param name="receiver">The way out.</param>
+    /// <summary>Creates the dispatcher.</summary>
+    /// <param name="past">Rebuilds old events from the history; null if the node keeps none.</param>
+    /// <param name="receiver">Delivers notifications.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="log">What should be read.</param>
-    /// <param name="mark">Puts a text into the cluster's state, as <see cref="AlertMark.Attribute"/> of this node,
-    /// where that is possible.</param>
+    /// <param name="log">Logs delivery problems.</param>
+    /// <param name="mark">Tries to store a cursor in this node's <see cref="AlertMark.Attribute"/>.</param>
     public AlertDesk(
         AlertPast? past, IAlertReceiver receiver, TimeProvider time, Action<string> log, Func<string, Task> mark) =>
         _hands = new AlertHands(
             new AlertBook(past), receiver, time, log, mark,
             more => _counts.AddOrUpdate(more.Alert, more, (_, known) => known.With(more)), _end.Token);
 
-    /// <summary>By alert: how many notices were told, were lost, and wait.</summary>
+    /// <summary>The delivery counters of each alert.</summary>
     public IReadOnlyList<AlertCounts> Counts =>
     [
         .. (Volatile.Read(ref _shift)?.Ways ?? []).Select(way => new AlertCounts(way.Alert.Id, 0, 0, way.Waiting))
@@ -59,8 +62,8 @@ internal sealed class AlertDesk : IDisposable
             .Select(all => all.Aggregate((one, other) => one.With(other))),
     ];
 
-    /// <summary>True until everything that can be told is; asked again and again by whoever wants to leave, and may be
-    /// the last one, for 2 s at most.</summary>
+    /// <summary>True while notifications are pending for a responsive recipient, but for at most 2 s after the first
+    /// such call. Polled during shutdown, because this node may be the last one that can deliver them.</summary>
     public bool IsTelling
     {
         get
@@ -79,12 +82,12 @@ internal sealed class AlertDesk : IDisposable
         }
     }
 
-    /// <summary>Tells whoever asked of what was committed.</summary>
-    /// <param name="before">What was known before it.</param>
-    /// <param name="view">The cluster after it.</param>
-    /// <param name="changes">What was committed, in order.</param>
-    /// <param name="now">The time of day.</param>
-    /// <param name="behind">How far the cluster's clock is behind it.</param>
+    /// <summary>Queues the events of newly committed changes and, on the coordinator, starts their delivery.</summary>
+    /// <param name="before">The CIB before the changes.</param>
+    /// <param name="view">The cluster state after the changes.</param>
+    /// <param name="changes">The committed changes, in log order.</param>
+    /// <param name="now">This host's wall-clock time.</param>
+    /// <param name="behind">How far the cluster clock lags behind <paramref name="now"/>.</param>
     public void Hear(
         Cib before, ReplicaView view, ValueList<CommittedChange> changes, DateTimeOffset now, TimeSpan behind = default)
     {
@@ -123,7 +126,7 @@ internal sealed class AlertDesk : IDisposable
         }
     }
 
-    /// <summary>The program ends in order: it tells no more, and the others hear how far it came.</summary>
+    /// <summary>Stops delivery for a clean shutdown and publishes the final cursor for the next coordinator.</summary>
     public Task Leave()
     {
         lock (_gate)
@@ -133,7 +136,7 @@ internal sealed class AlertDesk : IDisposable
         }
     }
 
-    /// <summary>Ends what is under way.</summary>
+    /// <summary>Cancels deliveries in progress.</summary>
     public void Dispose()
     {
         lock (_gate)
@@ -146,14 +149,14 @@ internal sealed class AlertDesk : IDisposable
         _end.Dispose();
     }
 
-    // Nobody has to be told of a time without alerts.
+    // Events from a period in which no alerts were configured are never delivered.
     private void Forget(long index)
     {
         _hands.Book.BeginAfter(index);
         _mark = null;
     }
 
-    // The log goes on at a place up to which this program has not heard it: it has just begun, or was away for long.
+    // Handles a gap in the log entries seen by this daemon, which has just started or was disconnected for a long time.
     private void Skip(long index, Status status)
     {
         _ = HandOver();

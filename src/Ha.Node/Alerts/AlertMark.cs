@@ -5,21 +5,22 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Alerts;
 
-/// <summary>How far the cluster is with telling: a number up to which all were told of every event, and for each
-/// receiver that lags behind one of its own. Whoever wrote it, and whenever: it stays true.</summary>
-/// <param name="All">For whoever does not lag.</param>
-/// <param name="Late">By the way's name.</param>
+/// <summary>Alert delivery progress: the event number up to which recipients have been served, with separate numbers
+/// for recipients that lag. A cursor stays valid regardless of which node wrote it and when, so cursors can be
+/// merged.</summary>
+/// <param name="All">The position of every recipient not listed in <paramref name="Late"/>.</param>
+/// <param name="Late">The positions of lagging recipients, keyed by <see cref="NameOf"/>.</param>
 internal sealed record AlertMark(long All, ValueMap<long> Late)
 {
-    /// <summary>The node attribute that holds it.</summary>
+    /// <summary>The node attribute that stores the cursor.</summary>
     public const string Attribute = CibChange.AlertsTold;
 
     private const string LastWord = "last";
 
-    /// <summary>Its node tells no more.</summary>
+    /// <summary>True if this is the final cursor of a node that has stopped delivering.</summary>
     public bool IsLast { get; init; }
 
-    /// <summary>What is known from two marks: each receiver is as far as the further one says.</summary>
+    /// <summary>Merges two cursors, taking the further position for each recipient.</summary>
     public AlertMark With(AlertMark? other) => other is null ? this : Of(
         Math.Max(All, other.All),
         Late.Concat(other.Late).Select(way => way.Key).Distinct()
@@ -30,18 +31,17 @@ internal sealed record AlertMark(long All, ValueMap<long> Late)
         ' ', Late.Select(way => string.Create(CultureInfo.InvariantCulture, $"{way.Key}={way.Value}"))
             .Prepend(All.ToString(CultureInfo.InvariantCulture)).Concat(IsLast ? [LastWord] : []));
 
-    /// <summary>The mark of a node; null where it has none.</summary>
+    /// <summary>Returns the cursor stored in a node's attribute, or null if there is none.</summary>
     public static AlertMark? Of(NodeState? node) => TextOf(node) is { } text ? Read(text) : null;
 
-    /// <summary>The same as it was written.</summary>
+    /// <summary>Returns the unparsed cursor of a node, or null if there is none.</summary>
     public static string? TextOf(NodeState? node) =>
         node?.Attributes.SelectMany(set => set.Values).FirstOrDefault(pair => pair.Name == Attribute).Value;
 
-    /// <summary>The mark of some ways, of which none is further than <paramref name="all"/>.</summary>
+    /// <summary>Builds a cursor from the workers' positions, none of which may exceed <paramref name="all"/>.</summary>
     public static AlertMark Of(long all, IEnumerable<(string Name, long Handled)> ways) =>
         new(all, ways.Where(way => way.Handled < all).ToValueMap(way => way.Name, way => way.Handled));
 
-    /// <summary>The mark that a text is.</summary>
     public static AlertMark Read(string text)
     {
         var words = text.Split(' ');
@@ -57,10 +57,10 @@ internal sealed record AlertMark(long All, ValueMap<long> Late)
     private static long NumberOf(string text) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
 
-    /// <summary>Name of the way to a recipient: the alert's id, and a number that its text gives.</summary>
+    /// <summary>Returns a recipient's key in the cursor: the alert ID and a short hash of the recipient.</summary>
     public static string NameOf(Alert alert, string recipient) => recipient.Length == 0 ? $"{alert.Id}/"
         : ($"{alert.Id}/{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(recipient)))[..8]}");
 
-    /// <summary>The number up to which somebody was told of everything.</summary>
+    /// <summary>Returns the event number up to which the recipient with this key has been served.</summary>
     public long HandledBy(string way) => Late.TryGetValue(way, out var own) ? own : All;
 }

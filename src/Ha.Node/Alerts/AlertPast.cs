@@ -3,22 +3,24 @@ using Ha.Node.Events;
 
 namespace Ha.Node.Alerts;
 
-/// <summary>Events that somebody still waits for, and that this program did not see or no longer has in memory: the
-/// node's history has the changes that they came of.</summary>
-/// <param name="read">Asks the history for steps of the state.</param>
+/// <summary>Rebuilds undelivered alert events that this daemon missed or no longer has in memory, by replaying changes
+/// from the node's history.</summary>
+/// <param name="read">Queries the history for recorded changes and CIB snapshots.</param>
 /// <param name="time">The clock.</param>
 internal sealed class AlertPast(Func<HistoryQuery, CancellationToken, Task<HistoryAnswer>> read, TimeProvider time)
 {
-    // A node that was away gets what it missed from the others, some seconds after it has joined them.
+    // Retry, because a node that was down receives the missing history from its peers only some seconds after it
+    // rejoins.
     private const int MostTries = 12;
     private static readonly TimeSpan s_retryDelay = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
 
-    // One reading at a time is enough beside a takeover.
+    // Reads run one at a time, to limit the load during a failover.
     private Task _reading = Task.CompletedTask;
 
-    /// <summary>The events above one number and up to another; after a minute those that can be had.</summary>
+    /// <summary>Returns the events numbered in the range (above, through]. If the history is still incomplete after
+    /// about a minute of retries, returns those that are available.</summary>
     public async Task<AlertPage> Between(long above, long through, CancellationToken cancel)
     {
         for (var tries = 1; ; tries++)
@@ -41,7 +43,8 @@ internal sealed class AlertPast(Func<HistoryQuery, CancellationToken, Task<Histo
         }
     }
 
-    // From the last whole state before it; where changes are missing, from the next one on.
+    // Replays from the last CIB snapshot before the range. After a gap in the changes, replay resumes at the next
+    // snapshot.
     private async Task<AlertPage> Read(long above, long through, CancellationToken cancel)
     {
         var (first, last) = ((above + 1) / AlertEntry.NumbersOfChange, through / AlertEntry.NumbersOfChange);

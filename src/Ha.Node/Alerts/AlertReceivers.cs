@@ -6,12 +6,13 @@ using Ha.Resources.Secrets;
 
 namespace Ha.Node.Alerts;
 
-/// <summary>Programs, mail servers, webhooks and the journal of this host.</summary>
-/// <param name="secrets">Passwords that alerts name.</param>
+/// <summary>Delivers a notification through the channel that its alert specifies: an external program, mail, a webhook
+/// or this host's journal.</summary>
+/// <param name="secrets">Resolves the secrets that alerts refer to.</param>
 /// <param name="journal">Writes a line to the journal.</param>
 internal sealed class AlertReceivers(SecretStore secrets, Action<string> journal) : IAlertReceiver, IDisposable
 {
-    // No parameter has this name.
+    // The key under which the recipient is resolved along with the parameters. It cannot collide with a parameter name.
     private const string Recipient = "a recipient";
 
     private readonly WebhookReceiver _web = new();
@@ -21,12 +22,12 @@ internal sealed class AlertReceivers(SecretStore secrets, Action<string> journal
     public async Task<AlertAnswer> Tell(AlertNotice notice, CancellationToken cancel)
     {
         var alert = notice.Alert;
-        // The recipient may be a secret, too.
+        // The recipient can also refer to a secret.
         var (error, found) = await secrets.Resolve(
             alert.Parameters.SetItem(Recipient, notice.Recipient), alert.Timeout, cancel).ConfigureAwait(false);
         if (error.Length > 0)
         {
-            // Somebody may bring it yet.
+            // Retry: an administrator may still add the secret.
             return new AlertAnswer(error, IsFinal: false);
         }
 
@@ -73,12 +74,12 @@ internal sealed class AlertReceivers(SecretStore secrets, Action<string> journal
     }
 }
 
-/// <summary>What happened, in words for people.</summary>
+/// <summary>Formats alert events as human-readable text.</summary>
 internal static class AlertText
 {
     private const int MaxLength = 200;
 
-    /// <summary>One sentence, on one line.</summary>
+    /// <summary>Returns a one-line description of the event.</summary>
     public static string Of(AlertEvent happened)
     {
         string Detail(string name) => happened.Details.GetValueOrDefault(name) ?? "";
@@ -93,7 +94,7 @@ internal static class AlertText
         return text.Length <= MaxLength ? text : string.Create(CultureInfo.InvariantCulture, $"{text[..MaxLength]}...");
     }
 
-    /// <summary>The command that says more.</summary>
+    /// <summary>Returns the <c>ha why</c> command that gives details on the event.</summary>
     public static string Next(AlertEvent happened) =>
         $"ha why {PlainText.Line(happened.Details.GetValueOrDefault("rsc") ?? happened.Node).Split(':')[0]}";
 }

@@ -4,26 +4,27 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Alerts;
 
-/// <summary>What telling needs.</summary>
-/// <param name="Book">What there is to tell.</param>
-/// <param name="Receiver">The way out.</param>
+/// <summary>The dependencies of alert delivery.</summary>
+/// <param name="Book">The events to deliver.</param>
+/// <param name="Receiver">Delivers notifications.</param>
 /// <param name="Time">The clock.</param>
-/// <param name="Log">What should be read.</param>
-/// <param name="Mark">Puts a text into the cluster's state, as <see cref="AlertMark.Attribute"/> of this node.</param>
-/// <param name="Count">Adds to what was told or lost.</param>
-/// <param name="End">The program ends.</param>
+/// <param name="Log">Logs delivery problems.</param>
+/// <param name="Mark">Stores a cursor in this node's <see cref="AlertMark.Attribute"/>.</param>
+/// <param name="Count">Adds to the counters of delivered and lost notifications.</param>
+/// <param name="End">Canceled when the daemon exits.</param>
 internal sealed record AlertHands(
     AlertBook Book, IAlertReceiver Receiver, TimeProvider Time, Action<string> Log, Func<string, Task> Mark,
     Action<AlertCounts> Count, CancellationToken End);
 
-/// <summary>The time for which one node tells, for the whole cluster: a way to each recipient, and marks of how far
-/// they are.</summary>
+/// <summary>One period in which this node, as coordinator, delivers the cluster's alerts. Runs a worker for each
+/// recipient and publishes their progress as a cursor.</summary>
 internal sealed class AlertShift
 {
-    /// <summary>How long an answer is waited for by a node that leaves, or hands over.</summary>
+    /// <summary>How long a node that shuts down or hands over waits for deliveries in progress.</summary>
     public static readonly TimeSpan LongestFarewell = TimeSpan.FromSeconds(2);
 
-    // What belongs together is marked together. What was told since the last mark is told again when the host dies.
+    // A short delay batches related deliveries into one cursor update. If the host crashes, notifications sent since
+    // the last update are sent again.
     private static readonly TimeSpan s_markDelay = TimeSpan.FromMilliseconds(10);
 
     private readonly AlertHands _hands;
@@ -36,12 +37,12 @@ internal sealed class AlertShift
     private volatile bool _isClosed;
     private Marking _marking;
 
-    /// <summary>Begins.</summary>
-    /// <param name="hands">What it works with.</param>
-    /// <param name="view">The cluster.</param>
-    /// <param name="from">Where it goes on.</param>
-    /// <param name="predecessor">The node that told until now, where that is still there to say how far it came.
-    /// </param>
+    /// <summary>Starts the delivery workers.</summary>
+    /// <param name="hands">The dependencies.</param>
+    /// <param name="view">The current cluster state.</param>
+    /// <param name="from">The cursor from which to resume.</param>
+    /// <param name="predecessor">The previous coordinator, if it is still running and can publish a final cursor;
+    /// otherwise null.</param>
     public AlertShift(AlertHands hands, ReplicaView view, AlertMark from, string? predecessor)
     {
         (_hands, _view, _predecessor) = (hands, view, predecessor);
@@ -57,13 +58,13 @@ internal sealed class AlertShift
         Busy,
     }
 
-    /// <summary>The cluster's state as it was last heard.</summary>
+    /// <summary>The most recently received CIB.</summary>
     public Cib Cib => _view.Cib;
 
-    /// <summary>One for each recipient of each alert.</summary>
+    /// <summary>One worker for each recipient of each alert.</summary>
     public IEnumerable<AlertWay> Ways => _ways.Values;
 
-    /// <summary>How far they are.</summary>
+    /// <summary>The current progress of all workers.</summary>
     public AlertMark Mark
     {
         get
@@ -73,9 +74,9 @@ internal sealed class AlertShift
         }
     }
 
-    /// <summary>The cluster has changed; it still has alerts.</summary>
-    /// <param name="view">How it is now.</param>
-    /// <param name="known">Recipients who are new hear of what comes after this number.</param>
+    /// <summary>Applies a new cluster state, which must still have alerts configured.</summary>
+    /// <param name="view">The new state.</param>
+    /// <param name="known">Newly added recipients receive the events after this number.</param>
     public void Follow(ReplicaView view, long known)
     {
         var isOther = !ReferenceEquals(view.Cib.Configuration, Cib.Configuration);
@@ -85,11 +86,13 @@ internal sealed class AlertShift
             Open(view.Cib.Configuration, new AlertMark(known, default));
         }
 
-        // Without an epoch others may have taken over: what waits, waits until that is known.
+        // Outside an active epoch, another node may have become coordinator. Delivery pauses until the next epoch
+        // settles that.
         if (view.IsActive)
         {
             _inEpoch.TrySetResult();
-            // A mark may have come to nothing, or gone with the node's other attributes.
+            // Save the cursor again if needed: the write may have failed, or the node's attributes may have been
+            // cleared.
             Moved();
         }
         else if (_inEpoch.Task.IsCompleted)
@@ -98,7 +101,8 @@ internal sealed class AlertShift
         }
     }
 
-    /// <summary>A node says how far it came.</summary>
+    /// <summary>Handles a cursor published by a node. If it is the previous coordinator's, skips the events that node
+    /// has delivered.</summary>
     public void Hear(string node, AlertMark mark)
     {
         if (node != _predecessor)
@@ -117,7 +121,8 @@ internal sealed class AlertShift
         }
     }
 
-    /// <summary>Completes when no other node tells.</summary>
+    /// <summary>Completes when the previous coordinator has handed over (or timed out) and this node is in an active
+    /// epoch.</summary>
     public async Task MayTell(CancellationToken cancel)
     {
         await _handedOver.WaitAsync(cancel).ConfigureAwait(false);
@@ -125,7 +130,7 @@ internal sealed class AlertShift
         cancel.ThrowIfCancellationRequested();
     }
 
-    /// <summary>A way has come further. Returns at once.</summary>
+    /// <summary>Schedules a cursor update after a worker has made progress. Does not block.</summary>
     public void Moved()
     {
         if (Interlocked.Exchange(ref _marking, Marking.Due) == Marking.Idle)
@@ -134,7 +139,7 @@ internal sealed class AlertShift
         }
     }
 
-    /// <summary>Begins nothing more.</summary>
+    /// <summary>Stops the workers from starting new deliveries.</summary>
     public void Close()
     {
         _isClosed = true;
@@ -144,7 +149,7 @@ internal sealed class AlertShift
         }
     }
 
-    /// <summary>Closes, waits for what is under way, and says how far it came.</summary>
+    /// <summary>Closes the workers, waits briefly for deliveries in progress, and publishes the final cursor.</summary>
     public async Task HandOver()
     {
         Close();
@@ -153,7 +158,7 @@ internal sealed class AlertShift
         await _hands.Mark((Mark with { IsLast = true }).ToString()).ConfigureAwait(false);
     }
 
-    // What waits goes by the settings of now: they may have been the reason why it waits.
+    // Existing workers get the new alert settings, because the old settings may be why their deliveries were failing.
     private void Open(Configuration configuration, AlertMark from)
     {
         var ways = ImmutableDictionary.CreateBuilder<string, AlertWay>();

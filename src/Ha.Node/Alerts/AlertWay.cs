@@ -2,8 +2,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Alerts;
 
-/// <summary>The way to one recipient of one alert: one event after the other, in order. One that a silent receiver did
-/// not get is tried again, ever more seldom, until it is too old.</summary>
+/// <summary>Delivers events to one recipient of one alert, one at a time and in order. Temporary failures are retried
+/// with exponential backoff until the alert's retry period has passed.</summary>
 internal sealed class AlertWay
 {
     private static readonly TimeSpan s_firstDelay = TimeSpan.FromSeconds(5);
@@ -18,41 +18,41 @@ internal sealed class AlertWay
     private volatile bool _isSilent;
     private long _handled;
 
-    /// <summary>Begins.</summary>
-    /// <param name="alert">Its settings.</param>
-    /// <param name="recipient">Whom it tells; empty for nobody.</param>
-    /// <param name="handled">The number up to which there is nothing to tell.</param>
-    /// <param name="hands">What it works with.</param>
-    /// <param name="shift">Says when it may go on, and hears how far it is.</param>
+    /// <summary>Starts the worker.</summary>
+    /// <param name="alert">The alert's settings.</param>
+    /// <param name="recipient">The recipient; empty if the alert has none.</param>
+    /// <param name="handled">Delivery starts after this event number.</param>
+    /// <param name="hands">The dependencies.</param>
+    /// <param name="shift">Controls when the worker may send, and records its progress.</param>
     public AlertWay(Alert alert, string recipient, long handled, AlertHands hands, AlertShift shift)
     {
         (_alert, _recipient, _handled, _hands, _shift) = (alert, recipient, handled, hands, shift);
         Ended = Task.Run(Carry);
     }
 
-    /// <summary>The settings by which it tells.</summary>
+    /// <summary>The alert's settings, replaced when the configuration changes.</summary>
     public Alert Alert
     {
         get => _alert;
         set => _alert = value;
     }
 
-    /// <summary>The number up to which every event was told, given up, or not asked for.</summary>
+    /// <summary>The number up to which every event has been delivered, dropped or filtered out.</summary>
     public long Handled => Volatile.Read(ref _handled);
 
-    /// <summary>How many events in memory wait for it.</summary>
+    /// <summary>The number of events in memory that are pending for this recipient.</summary>
     public int Waiting => _hands.Book.Above(Handled).Count(entry => AlertChecks.IsAsked(_alert, entry.Happened));
 
-    /// <summary>Something is on its way to a receiver that answers.</summary>
+    /// <summary>True if events are pending and the last attempt did not fail temporarily.</summary>
     public bool IsTelling => !_isSilent && Waiting > 0;
 
-    /// <summary>Completes when it is closed, and what was under way has its answer.</summary>
+    /// <summary>Completes when the worker is closed and any delivery in progress has finished.</summary>
     public Task Ended { get; }
 
-    /// <summary>It begins nothing more.</summary>
+    /// <summary>Stops the worker from starting new deliveries.</summary>
     public void Close() => _ = _closed.CancelAsync();
 
-    /// <summary>There is nothing left to tell up to a number.</summary>
+    /// <summary>Marks all events up to the given number as handled.</summary>
     public void Pass(long number)
     {
         lock (_gate)
@@ -87,7 +87,7 @@ internal sealed class AlertWay
         }
         catch (OperationCanceledException)
         {
-            // Another node goes on, or nobody wants to be told any more.
+            // Closed: another node takes over, or the recipient was removed.
         }
     }
 

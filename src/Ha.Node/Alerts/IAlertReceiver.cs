@@ -4,14 +4,14 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Alerts;
 
-/// <summary>What one receiver is told.</summary>
-/// <param name="Alert">How.</param>
-/// <param name="Recipient">Whom; empty for nobody.</param>
-/// <param name="Id">The same wherever and however often it is told.</param>
-/// <param name="Happened">What.</param>
-/// <param name="At">When.</param>
-/// <param name="Cluster">The cluster's name.</param>
-/// <param name="Variables">The same for a program: CRM_alert_NAME.</param>
+/// <summary>One notification to one recipient.</summary>
+/// <param name="Alert">The alert's settings.</param>
+/// <param name="Recipient">The recipient; empty if the alert has none.</param>
+/// <param name="Id">An ID for deduplication, identical on every node and for every retry.</param>
+/// <param name="Happened">The event.</param>
+/// <param name="At">The time of the event.</param>
+/// <param name="Cluster">The cluster name.</param>
+/// <param name="Variables">The CRM_alert_* environment variables for an alert agent.</param>
 internal sealed record AlertNotice(
     Alert Alert, string Recipient, string Id, AlertEvent Happened, DateTimeOffset At, string Cluster,
     ValueMap<string> Variables)
@@ -19,11 +19,8 @@ internal sealed record AlertNotice(
     private const string Prefix = "CRM_alert_";
     private const string Recipients = "recipient";
 
-    /// <summary>What a receiver is told; with it what a program finds in its environment.</summary>
-    /// <param name="alert">How it is told.</param>
-    /// <param name="recipient">Whom; empty for nobody.</param>
-    /// <param name="entry">What it is told of.</param>
-    /// <param name="cib">The cluster.</param>
+    /// <summary>Builds the notification of an event, including the environment for an alert agent. The recipient is
+    /// empty if the alert has none.</summary>
     public static AlertNotice Of(Alert alert, string recipient, AlertEntry entry, Cib cib)
     {
         var (number, happened, at, stamp) = entry;
@@ -55,7 +52,7 @@ internal sealed record AlertNotice(
         return all.ToValueMap(pair => Prefix + pair.Name, pair => pair.Value);
     }
 
-    /// <summary>The same for another recipient.</summary>
+    /// <summary>Returns a copy addressed to another recipient.</summary>
     public AlertNotice To(string recipient) => this with
     {
         Recipient = recipient,
@@ -63,20 +60,20 @@ internal sealed record AlertNotice(
     };
 }
 
-/// <summary>What became of it.</summary>
-/// <param name="Trouble">Why the receiver was not told; empty when it was.</param>
-/// <param name="IsFinal">Trying again is of no use, or could tell it twice.</param>
+/// <summary>The result of a delivery attempt.</summary>
+/// <param name="Trouble">Why delivery failed; empty on success.</param>
+/// <param name="IsFinal">True if a retry would be useless or could deliver the notification twice.</param>
 internal sealed record AlertAnswer(string Trouble, bool IsFinal)
 {
-    /// <summary>It was told.</summary>
     public static AlertAnswer Told { get; } = new("", true);
 }
 
-/// <summary>The way out of the node: whatever is slow or dead there is waited for by nobody else.</summary>
+/// <summary>A channel that delivers alert notifications. A slow or dead recipient delays only its own
+/// notifications.</summary>
 internal interface IAlertReceiver
 {
-    /// <summary>Tells one receiver.</summary>
-    /// <param name="notice">What.</param>
-    /// <param name="cancel">Ends it, at the latest when <see cref="Alert.Timeout"/> is over.</param>
+    /// <summary>Delivers one notification.</summary>
+    /// <param name="notice">The notification.</param>
+    /// <param name="cancel">Cancels the delivery, at the latest after <see cref="Alert.Timeout"/>.</param>
     Task<AlertAnswer> Tell(AlertNotice notice, CancellationToken cancel);
 }

@@ -9,7 +9,7 @@ using MimeKit;
 
 namespace Ha.Node.Alerts;
 
-/// <summary>Sends mail to one address, by the mail server that the alert names.</summary>
+/// <summary>Sends a notification by mail, through the SMTP server configured in the alert.</summary>
 internal sealed class MailReceiver : IAlertReceiver
 {
     private const int Port = 25;
@@ -91,7 +91,7 @@ internal sealed class MailReceiver : IAlertReceiver
         })
         {
             Date = notice.At,
-            // The same one where it is told twice: many mailboxes then show it once.
+            // A repeated delivery has the same Message-ID, so many mailboxes show it only once.
             MessageId = $"{string.Join('.', notice.Id.Split('-', 3))}@ha",
         };
     }

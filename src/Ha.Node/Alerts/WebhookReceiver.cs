@@ -4,18 +4,18 @@ using Ha.Api.Replies;
 
 namespace Ha.Node.Alerts;
 
-/// <summary>Posts a JSON object to an address.</summary>
+/// <summary>Posts a notification as JSON to the recipient's URL.</summary>
 internal sealed class WebhookReceiver : IAlertReceiver, IDisposable
 {
-    // Most clusters have no webhook, and need not keep what speaks HTTP in memory.
+    // Created lazily: most clusters have no webhook and need not load the HTTP client.
     private readonly Lazy<HttpClient> _client = new(() => new HttpClient(new SocketsHttpHandler
     {
         AllowAutoRedirect = false,
     }));
 
     /// <inheritdoc/>
-    /// <remarks>Where a connection ends without a word, another one is tried at once: the receiver knows the event by
-    /// its key.</remarks>
+    /// <remarks>If the server closes the connection without a response, the request is retried once immediately. The
+    /// Idempotency-Key header lets the server detect duplicates.</remarks>
     public async Task<AlertAnswer> Tell(AlertNotice notice, CancellationToken cancel) =>
         await Try(notice, cancel).ConfigureAwait(false) ?? await Try(notice, cancel).ConfigureAwait(false)
             ?? new AlertAnswer("it ends the connection without an answer", IsFinal: false);
@@ -33,7 +33,8 @@ internal sealed class WebhookReceiver : IAlertReceiver, IDisposable
         using var request = new HttpRequestMessage(HttpMethod.Post, address) { Content = content };
         request.Headers.Add("Idempotency-Key", notice.Id);
 
-        // A small receiver ends the connection after each answer without a word, and the next event would fail on it.
+        // Do not reuse connections: simple servers close them silently after each response, which would fail the next
+        // request.
         request.Headers.ConnectionClose = true;
         if (notice.Alert.Parameters.GetValueOrDefault("header") is { Length: > 0 } name)
         {
@@ -49,7 +50,7 @@ internal sealed class WebhookReceiver : IAlertReceiver, IDisposable
 
         try
         {
-            // What the answer holds is nobody's business: it is not read, whatever its length.
+            // The response body is not needed and may be of any size, so it is not read.
             using var answer = await _client.Value.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel)
                 .ConfigureAwait(false);
             var code = (int)answer.StatusCode;
@@ -62,7 +63,7 @@ internal sealed class WebhookReceiver : IAlertReceiver, IDisposable
         }
         catch (HttpRequestException e)
         {
-            // The address may hold a secret.
+            // Report only the host, because the URL may contain a secret.
             return new AlertAnswer($"{address.Host}: {e.Message}", IsFinal: false);
         }
     }

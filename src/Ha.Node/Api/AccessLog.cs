@@ -6,23 +6,22 @@ using Ha.Node.Events;
 
 namespace Ha.Node.Api;
 
-/// <summary>Lines in this host's journal about who changed what, and who was turned away: they outlive the events that
-/// a node keeps in memory.</summary>
-/// <param name="log">The journal.</param>
-/// <param name="time">The clock.</param>
+/// <summary>Audit log in this host's journal: who changed what, and who was denied access. Unlike the in-memory event
+/// log, it survives a daemon restart.</summary>
 internal sealed class AccessLog(Action<LogLevel, string> log, TimeProvider time)
 {
-    // Somebody who is refused may try again as fast as he can.
+    // Denials are rate-limited, because a rejected client can retry in a tight loop.
     private static readonly TimeSpan s_quiet = TimeSpan.FromMinutes(1);
     private const int MostKnown = 1024;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, (long At, int More)> _refused = new(StringComparer.Ordinal);
 
-    /// <summary>A log that forgets.</summary>
+    /// <summary>A log that discards everything.</summary>
     public static AccessLog None { get; } = new((_, _) => { }, TimeProvider.System);
 
-    /// <summary>A person's change, and what became of it. What agents set while they run is a message.</summary>
+    /// <summary>Logs a requested change and its outcome. Changes made by resource agents are logged at debug
+    /// level.</summary>
     public void Changed(string principal, CibChange change, ChangeOutcome outcome, bool isAgent) => log(
         isAgent ? LogLevel.DebugLevel : LogLevel.InfoLevel,
         PlainText.Line($"{EventLog.Words(principal, change)}: " + outcome switch
@@ -32,7 +31,8 @@ internal sealed class AccessLog(Action<LogLevel, string> log, TimeProvider time)
             _ => "it is not known whether it was committed",
         }));
 
-    /// <summary>Somebody was turned away: one line a minute for each, with how often it was since the last.</summary>
+    /// <summary>Logs a denial, at most once a minute for each principal, with the number of denials suppressed since
+    /// the last line.</summary>
     public void Refused(string principal, string text)
     {
         var more = 0;

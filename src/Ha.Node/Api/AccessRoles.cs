@@ -3,37 +3,38 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Api;
 
-/// <summary>What somebody may do with the cluster; each may do what those before it may.</summary>
+/// <summary>An access level. Each role includes the rights of the roles before it.</summary>
 internal enum AccessRole
 {
-    /// <summary>Nothing.</summary>
+    /// <summary>No access.</summary>
     None,
 
-    /// <summary>Look, and see no secret.</summary>
+    /// <summary>May read the cluster state, except secrets.</summary>
     Viewer,
 
-    /// <summary>Move, start, stop, drain, clean up, and vouch for a node that is off.</summary>
+    /// <summary>May also move, start, stop, drain and clean up, and confirm that a node is powered off.</summary>
     Operator,
 
-    /// <summary>Everything. Who may say what runs as root is as mighty as root.</summary>
+    /// <summary>Full access. Equivalent to root, because an admin can configure what runs as root.</summary>
     Admin,
 }
 
-/// <summary>Roles are cluster options, so they hold on every node, and a node that knows nothing of them keeps them.
-/// They are asked here alone, once for each request.</summary>
+/// <summary>Role-based access control, evaluated here once for each request. Roles are stored as cluster options, so
+/// they apply on every node, and an older daemon that does not support them still preserves them.</summary>
 internal static class AccessRoles
 {
-    /// <summary>The options, and the role that each gives.</summary>
+    /// <summary>The cluster options that assign roles, highest role first.</summary>
     public static IReadOnlyList<(string Option, AccessRole Role)> Options { get; } =
     [
         ("access-admins", AccessRole.Admin), ("access-operators", AccessRole.Operator), ("access-viewers", AccessRole.Viewer),
     ];
 
-    /// <summary>The role of whoever is at the other end.</summary>
-    /// <param name="configuration">Whom it names. Where it names nobody, every member of haclient is an admin.</param>
-    /// <param name="peer">As the kernel says. Root and the node's own user are admins always.</param>
-    /// <param name="ownUserId">The node's own user.</param>
-    /// <param name="accounts">Users and groups of this host.</param>
+    /// <summary>Returns the role of a socket client.</summary>
+    /// <param name="configuration">Assigns the roles. If it assigns none, every member of haclient is an admin.</param>
+    /// <param name="peer">The client's credentials, from the kernel. Root and the daemon's user are always
+    /// admins.</param>
+    /// <param name="ownUserId">The daemon's user ID.</param>
+    /// <param name="accounts">This host's users and groups.</param>
     public static AccessRole Of(
         Configuration configuration, PeerCredentials peer, int ownUserId, IAccounts accounts)
     {
@@ -50,7 +51,7 @@ internal static class AccessRoles
             .Select(one => one.Role).FirstOrDefault(AccessRole.None);
     }
 
-    /// <summary>The role that a change needs. Whatever is not named here is an admin's.</summary>
+    /// <summary>Returns the role required for a change. Changes that are not listed require an admin.</summary>
     public static AccessRole Needed(CibChange change) => change switch
     {
         CibChange.RequestMove or CibChange.Cleanup or CibChange.ConfirmOff => AccessRole.Operator,
@@ -59,14 +60,14 @@ internal static class AccessRoles
         _ => AccessRole.Admin,
     };
 
-    /// <summary>Why somebody may not; null where he may.</summary>
+    /// <summary>Returns the denial message, or null if the role is sufficient.</summary>
     public static string? Refusal(string principal, AccessRole has, AccessRole needed) => has >= needed
         ? null
         : has == AccessRole.None
             ? $"{principal} has no role in this cluster; an admin can name him: {Options[^1].Option}"
             : $"{principal} is {Word(has)}, and this needs {Word(needed)}";
 
-    /// <summary>The word for a role, as people write it.</summary>
+    /// <summary>Returns the role's name as users write it.</summary>
     public static string Name(AccessRole role) => role.ToString().ToLowerInvariant();
 
     private static string Word(AccessRole role) => role switch

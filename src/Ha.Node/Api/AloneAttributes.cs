@@ -4,16 +4,17 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Api;
 
-/// <summary>Node attributes that agents set on a host that is cut off: the cluster's log takes nothing there, and an
-/// agent that stops a service must not wait for it. They are seen by whoever asks on this host, and get into the log
-/// when the node is in an epoch again.</summary>
+/// <summary>Buffers node attributes that agents set while this node has no quorum. Nothing can be committed then, and
+/// an agent that is stopping a service must not block. Local queries see the buffered values, which are committed once
+/// the node is in an active epoch again.</summary>
 internal sealed class AloneAttributes(INodeGateway node, ApiChanges changes)
 {
     private readonly Lock _lock = new();
     private ValueList<Kept> _kept = [];
 
-    /// <summary>True for what is kept here now. Until all of it is said, newer words wait behind it: an old one that
-    /// came in last would count.</summary>
+    /// <summary>True if the change must be buffered: it sets an attribute of this node, and either there is no quorum
+    /// or an older value is still buffered. In the second case, bypassing the buffer would let the older value be
+    /// committed last and win.</summary>
     public bool Takes(CibChange change)
     {
         if (change is not CibChange.SetAttribute set || set.Node != node.View.Self)
@@ -27,7 +28,7 @@ internal sealed class AloneAttributes(INodeGateway node, ApiChanges changes)
         }
     }
 
-    /// <summary>The state with what is kept.</summary>
+    /// <summary>Returns the CIB with the buffered changes applied.</summary>
     public Cib With(Cib cib)
     {
         lock (_lock)
@@ -36,7 +37,7 @@ internal sealed class AloneAttributes(INodeGateway node, ApiChanges changes)
         }
     }
 
-    /// <summary>Keeps a change, and forgets what it replaces.</summary>
+    /// <summary>Buffers a change, replacing any buffered value of the same attribute.</summary>
     public void Keep(CibChange.SetAttribute set, string principal)
     {
         bool isFirst;
@@ -54,7 +55,8 @@ internal sealed class AloneAttributes(INodeGateway node, ApiChanges changes)
         }
     }
 
-    // What stays for ever is said only where nobody changed it meanwhile: whoever took over knows better.
+    // Commits the buffered changes once an epoch is active. A permanent attribute is skipped if it was changed in the
+    // meantime, because the value from the quorate partition takes precedence.
     private async Task SayAgain(string principal)
     {
         while (true)
@@ -96,8 +98,9 @@ internal sealed class AloneAttributes(INodeGateway node, ApiChanges changes)
     private static string? Lasting(Cib cib, CibChange.SetAttribute set) =>
         cib.Configuration.Nodes.FirstOrDefault(known => known.Name == set.Node)?.Attributes.Winner(set.Name);
 
-    /// <param name="Set">What an agent said.</param>
-    /// <param name="Before">What stood there for ever, when the first word of it came.</param>
+    /// <summary>A buffered change.</summary>
+    /// <param name="Set">The change that the agent requested.</param>
+    /// <param name="Before">The attribute's permanent value when it was first buffered.</param>
     private sealed record Kept(CibChange.SetAttribute Set, string? Before)
     {
         public bool IsAbout(CibChange.SetAttribute other) =>

@@ -11,12 +11,13 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Api;
 
-/// <summary>POST /v1/act: a command line that changes something, as a list of words in JSON, such as
-/// ["move","vip","--to","beta","--dry-run"]. The same command of the same program says what that means; whoever asks
-/// needs the role for it, and nothing that he did not name stops or moves.</summary>
+/// <summary>Handles POST /v1/act: a command line that changes the cluster, sent as a JSON array such as
+/// ["move","vip","--to","beta","--dry-run"]. The CLI's own command code translates it into a change. The caller needs
+/// the matching role, and the change is refused if it would stop or move other resources without --allow or
+/// --yes.</summary>
 internal sealed class ApiActs(INodeGateway node, ApiChanges changes, Func<long> now)
 {
-    /// <summary>Answers a request: with a plan for a dry run, else with what became of the change.</summary>
+    /// <summary>Responds with the plan for a dry run, and otherwise with the outcome of the change.</summary>
     public Task Run(HttpContext context) => ApiBodies.With(context, ApiLimits.MaxShortBodyBytes, Run);
 
     private async Task Run(HttpContext context, byte[] body)
@@ -61,7 +62,8 @@ internal sealed class ApiActs(INodeGateway node, ApiChanges changes, Func<long> 
             return;
         }
 
-        // Nobody reads a plan of what may disturb anything.
+        // Skip the preview if it would go unused: this is not a dry run, and the change is allowed to disturb any
+        // resource.
         var preview = wanted.IsDryRun || wanted is { IsSure: false, Allowed: not null }
             ? PreviewView.Of(cib, change, time) : null;
         var refusal = preview?.Refusal ?? CibChanges.Apply(cib, change).Refusal;

@@ -4,16 +4,17 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Ha.Node.Api;
 
-/// <summary>Reads what comes with a request. However many send long ones, few are in memory at a time; the others wait
-/// at their end of the socket.</summary>
+/// <summary>Reads request bodies. Only a few large bodies are held in memory at a time; other senders wait, blocked by
+/// socket backpressure.</summary>
 internal static class ApiBodies
 {
     private static readonly SemaphoreSlim s_long = new(ApiLimits.MaxLongBodiesAtOnce);
 
-    /// <summary>Reads a body and works with it, as long as it is needed.</summary>
+    /// <summary>Reads the request body and passes it to a handler. A large body occupies its slot until the handler
+    /// finishes.</summary>
     /// <param name="context">The request.</param>
-    /// <param name="most">Longest body here.</param>
-    /// <param name="work">What is done with it.</param>
+    /// <param name="most">The maximum body size in bytes.</param>
+    /// <param name="work">The handler.</param>
     public static async Task With(HttpContext context, long most, Func<HttpContext, byte[], Task> work)
     {
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
@@ -31,7 +32,7 @@ internal static class ApiBodies
         await s_long.WaitAsync(context.RequestAborted).ConfigureAwait(false);
         try
         {
-            // One that is too long is refused at the first read.
+            // Do not preallocate for an oversized body; the server rejects it on the first read.
             await work(context, await Read(context, length <= most ? (int)length.Value : 0).ConfigureAwait(false))
                 .ConfigureAwait(false);
         }

@@ -13,20 +13,21 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Api;
 
-/// <summary>The two ways to change anything: an encoded change, and a cluster file. Both are tried on a copy of the
-/// state first, with the functions that every node uses: what those cannot take never gets into the log.</summary>
+/// <summary>Handles requests that change the cluster: an encoded change or a configuration file. Each change is first
+/// applied to a copy of the CIB and scheduled, with the same code that every node runs, so a change that this code
+/// cannot handle never enters the log.</summary>
 internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog log)
 {
-    /// <summary>The cluster's time, in seconds since 1970.</summary>
+    /// <summary>The cluster time in Unix seconds.</summary>
     public long Now => now();
 
     private readonly SemaphoreSlim _places = new(ApiLimits.MaxChangesAtOnce);
 
-    /// <summary>POST /v1/change: an encoded change.</summary>
+    /// <summary>Handles POST /v1/change, whose body is an encoded change.</summary>
     public Task Change(HttpContext context) => InPlace(context, Change);
 
-    /// <summary>POST /v1/configuration: a cluster file, without includes and environment. Query: expectRevision,
-    /// dryRun.</summary>
+    /// <summary>Handles POST /v1/configuration, whose body is a configuration file without includes or environment
+    /// variables. Query parameters: expectRevision, dryRun.</summary>
     public Task Configuration(HttpContext context) => InPlace(context, Configuration);
 
     private async Task Change(HttpContext context, byte[] body)
@@ -54,7 +55,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         await Propose(context, change!).ConfigureAwait(false);
     }
 
-    /// <summary>Refuses whoever's role is not enough.</summary>
+    /// <summary>Responds with 403 and returns true if the caller lacks the required role.</summary>
     public async Task<bool> IsRefused(HttpContext context, AccessRole needed)
     {
         if (Refusal(context, needed) is not { } refusal)
@@ -67,7 +68,8 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         return true;
     }
 
-    /// <summary>Why the role of whoever asks is not enough; null where it is. The journal hears of it.</summary>
+    /// <summary>Returns and logs the denial message if the caller lacks the required role; otherwise returns
+    /// null.</summary>
     public string? Refusal(HttpContext context, AccessRole needed)
     {
         var principal = ApiServer.PrincipalOf(context);
@@ -93,7 +95,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             return;
         }
 
-        // A dry run changes nothing, and shows no secret.
+        // Viewers may do a dry run, because it changes nothing and reveals no secrets.
         if (await IsRefused(context, isDryRun ? AccessRole.Viewer : AccessRole.Admin).ConfigureAwait(false))
         {
             return;
@@ -146,7 +148,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         }
     }
 
-    /// <summary>Puts a change into the log, and answers with what became of it.</summary>
+    /// <summary>Proposes a change and responds with its outcome.</summary>
     public async Task Propose(HttpContext context, CibChange change)
     {
         var outcome = await Propose(change, ApiServer.PrincipalOf(context), isAgent: false, context.RequestAborted)
@@ -155,11 +157,12 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             .ConfigureAwait(false);
     }
 
-    /// <summary>Signs a change, tries it on a copy of the state, then puts it into the log.</summary>
-    /// <param name="change">What is wanted.</param>
-    /// <param name="principal">Who wants it.</param>
-    /// <param name="isAgent">An agent wants it, not a person.</param>
-    /// <param name="cancel">Ends the waiting.</param>
+    /// <summary>Stamps a change with its author and time, validates it on a copy of the CIB, and proposes it to the
+    /// log.</summary>
+    /// <param name="change">The requested change.</param>
+    /// <param name="principal">The requesting user.</param>
+    /// <param name="isAgent">True if a resource agent made the request.</param>
+    /// <param name="cancel">Cancels the wait for the outcome.</param>
     public async Task<ChangeOutcome> Propose(
         CibChange change, string principal, bool isAgent, CancellationToken cancel)
     {
@@ -175,12 +178,12 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
                 && reason.StartsWith(CibChanges.RevisionMoved, StringComparison.Ordinal)
                 && whole is CibChange.SetConfiguration { ExpectedRevision: { } seen } && node.View.Cib.Revision == seen)
             {
-                // The others have a newer one, which is on its way here.
+                // The cluster has a newer revision than this node. Wait for it to arrive.
                 await moved.ConfigureAwait(false);
                 moved = node.NextChange(cancel);
             }
 
-            // Who names no revision hears of none.
+            // A caller that gave no expected revision must not get a revision conflict, so retry.
             if (outcome is ChangeOutcome.Fail && tries < AgentTools.MostTries
                 && change is CibChange.SetConfiguration { ExpectedRevision: null }
                 && AgentTools.IsOvertaken(whole, node.View.Cib.Revision))
@@ -193,7 +196,8 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         }
     }
 
-    // What cibadmin made meanwhile stays, so the new configuration must follow the present one.
+    // Merges in the configuration that cibadmin created. The merge is based on the current revision, so the change must
+    // expect that revision.
     private CibChange WithMade(CibChange change) =>
         change is CibChange.SetConfiguration { Reason: not EditedConfiguration.Source } set && node.View.IsActive
         && EditedConfiguration.IsAtWork(node.View.Cib.Configuration)
@@ -206,7 +210,8 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
 
     private async Task<ChangeOutcome> Try(CibChange change, string principal, CancellationToken cancel)
     {
-        // A change that planning cannot digest would stop the coordinator of every node in turn: it ends here.
+        // Run the scheduler first. A change that makes it throw must fail here; once committed, it would crash each
+        // coordinator in turn.
         var view = node.View;
         var applied = CibChanges.Apply(view.Cib, change);
         PolicyEngine.Plan(applied.Cib, now(), withReasons: change is CibChange.SetConfiguration);

@@ -6,11 +6,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Api;
 
-/// <summary>GET /v1/configuration: the cluster file that is current, as POST takes it back. Admins see it as it was
-/// written, others without its secrets.</summary>
+/// <summary>Handles GET /v1/configuration: returns the current configuration file in a form that POST accepts. Admins
+/// get the original text; other roles get it without secrets.</summary>
 internal sealed class ApiClusterFile(INodeGateway node)
 {
-    /// <summary>Answers.</summary>
     public Task Answer(HttpContext context)
     {
         var cib = node.View.Cib;
@@ -20,13 +19,14 @@ internal sealed class ApiClusterFile(INodeGateway node)
             ReplyJson.Default.ClusterFileReply);
     }
 
-    /// <summary>The text for a role.</summary>
+    /// <summary>Returns the configuration text that a role may see.</summary>
     public static string TextFor(AccessRole role, Cib cib) =>
         role == AccessRole.Admin && IsWhole(cib.SourceText)
             ? cib.SourceText
             : cib.Revision == 0 ? "" : ClusterFileWriter.Write(CibImage.For(role, cib).Configuration);
 
-    // One that includes others, or takes names from somebody's environment, says something else here.
+    // A file that uses includes or environment variables would mean something different here, so its original text is
+    // not used.
     private static bool IsWhole(string text) => text.Length > 0
         && ClusterFileReader.ReadText(text, agents: BuiltInAgents.Catalog.FileRules).Configuration is not null;
 }

@@ -7,12 +7,11 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Api;
 
-/// <summary>POST /v1/command: a command line that only looks, answered by the program that runs already. The body is
-/// "color" or nothing, and the words, with a zero byte between them; the answer is as of POST /v1/tool. Whatever the
-/// node does not answer for others is refused, and its caller starts the whole program.</summary>
+/// <summary>Handles POST /v1/command: runs a read-only command line inside the daemon. The body is "color" or an empty
+/// string, followed by the arguments, all separated by NUL bytes. The response has the same format as that of POST
+/// /v1/tool. Other commands are refused, and the client then starts the full <c>ha</c> executable.</summary>
 internal static class ApiCommands
 {
-    /// <summary>Answers a request.</summary>
     public static Task Run(HttpContext context) => ApiBodies.With(context, ApiLimits.MaxToolBytes, Run);
 
     private static async Task Run(HttpContext context, byte[] body)
@@ -33,7 +32,8 @@ internal static class ApiCommands
         await Send(context, code, output.ToString(), error.ToString()).ConfigureAwait(false);
     }
 
-    /// <summary>Sends an exit code, an output, and what goes to the standard error.</summary>
+    /// <summary>Writes the response: a line with the exit code and the length of stdout in bytes, then stdout, then
+    /// stderr.</summary>
     public static Task Send(HttpContext context, int code, string output, string error)
     {
         var first = Encoding.UTF8.GetBytes(output);

@@ -4,16 +4,16 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Api;
 
-/// <summary>Reads the parameters of a request, and keeps the first mistake in them.</summary>
+/// <summary>Parses a request's query parameters and records the first error.</summary>
 internal sealed class ApiQuery(IQueryCollection query)
 {
-    // A century in milliseconds: no length of time is longer.
+    // A century in milliseconds, which exceeds any valid duration.
     private const long MaxNumber = 100L * 366 * 24 * 3600 * 1000;
 
-    /// <summary>The first mistake; empty for none.</summary>
+    /// <summary>The first error, or empty if there is none.</summary>
     public string Error { get; private set; } = "";
 
-    /// <summary>A whole number; null where it is missing or wrong.</summary>
+    /// <summary>Returns a non-negative integer parameter, or null if it is missing or invalid.</summary>
     public long? Number(string name)
     {
         if (Text(name) is not { } text)
@@ -30,7 +30,7 @@ internal sealed class ApiQuery(IQueryCollection query)
         return null;
     }
 
-    /// <summary>True or false; false where it is missing or wrong.</summary>
+    /// <summary>Returns a boolean parameter, or false if it is missing or invalid.</summary>
     public bool Flag(string name)
     {
         switch (Text(name))
@@ -45,7 +45,7 @@ internal sealed class ApiQuery(IQueryCollection query)
         }
     }
 
-    /// <summary>A text; null where it is missing.</summary>
+    /// <summary>Returns a string parameter, or null if it is missing.</summary>
     public string? Text(string name)
     {
         var values = query[name];

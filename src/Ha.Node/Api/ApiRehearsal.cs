@@ -12,8 +12,8 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Api;
 
-/// <summary>/v1/rehearsal: has the current configuration rehearsed by a process of its own, which works when nothing
-/// else has to. One at a time; its last report is kept.</summary>
+/// <summary>Handles /v1/rehearsal: runs a failure simulation of the current configuration in a separate, low-priority
+/// process. Only one runs at a time, and the last report is kept.</summary>
 internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
 {
     private const int MostRuns = 1000;
@@ -22,7 +22,7 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
     private readonly Lock _gate = new();
     private RehearsalStateReply _state = new() { Running = false, Revision = 0, Trouble = "" };
 
-    /// <summary>GET: how it is.</summary>
+    /// <summary>Handles GET: returns the state and report of the last simulation.</summary>
     public Task Answer(HttpContext context)
     {
         lock (_gate)
@@ -31,8 +31,8 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
         }
     }
 
-    /// <summary>POST, with runs=N: begins one. It takes a processor for a while, so an operator has to want it.
-    /// </summary>
+    /// <summary>Handles POST with runs=N: starts a simulation unless one is running. Requires the operator role,
+    /// because it occupies a CPU for some time.</summary>
     public async Task Begin(HttpContext context)
     {
         var query = new ApiQuery(context.Request.Query);

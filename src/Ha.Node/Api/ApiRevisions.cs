@@ -7,10 +7,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Api;
 
-/// <summary>The configurations that the cluster had.</summary>
+/// <summary>Serves the cluster's configuration history.</summary>
 internal sealed class ApiRevisions(INodeGateway node)
 {
-    /// <summary>GET /v1/revisions: who made which when.</summary>
+    /// <summary>Handles GET /v1/revisions: lists the revisions with their author and time.</summary>
     public async Task List(HttpContext context)
     {
         var found = await node.Past(
@@ -31,7 +31,7 @@ internal sealed class ApiRevisions(INodeGateway node)
             ReplyJson.Default.RevisionsReply).ConfigureAwait(false);
     }
 
-    /// <summary>GET /v1/revisions/N: the configuration itself.</summary>
+    /// <summary>Handles GET /v1/revisions/N: returns the configuration of one revision.</summary>
     public async Task One(HttpContext context)
     {
         var name = context.Request.RouteValues["revision"] as string ?? "";

@@ -13,9 +13,8 @@ using Microsoft.AspNetCore.Routing;
 
 namespace Ha.Node.Api;
 
-/// <summary>The interface's routes. Replies are views of the committed state; the one way to change anything is a
-/// change in
-/// the log.</summary>
+/// <summary>The routes of the HTTP API. Responses are views of the committed state, and every modification goes through
+/// the replicated log.</summary>
 internal sealed class ApiRoutes
 {
     private readonly INodeGateway _node;
@@ -24,10 +23,11 @@ internal sealed class ApiRoutes
     private readonly ApiRehearsal _rehearsals;
     private readonly MetricsDesk? _metrics;
 
-    /// <param name="node">The node.</param>
-    /// <param name="log">Who did what.</param>
-    /// <param name="plans">Plans that others need, too.</param>
-    /// <param name="metrics">Its metrics; null where nobody wants them.</param>
+    /// <summary>Creates the handlers.</summary>
+    /// <param name="node">The running node.</param>
+    /// <param name="log">The audit log.</param>
+    /// <param name="plans">A plan cache shared with other components.</param>
+    /// <param name="metrics">The metrics collector; null if metrics are disabled.</param>
     public ApiRoutes(
         INodeGateway node, AccessLog? log = null, PlanMemory? plans = null, MetricsDesk? metrics = null)
     {
@@ -36,14 +36,14 @@ internal sealed class ApiRoutes
         _rehearsals = new ApiRehearsal(node, _changes);
     }
 
-    /// <summary>What there is, for those who ask for something else.</summary>
+    /// <summary>The valid paths, listed in the response to an unknown path.</summary>
     public static IReadOnlyList<string> Paths { get; } =
     [
         "/v1/status", "/v1/why/NAME", "/v1/events", "/v1/cib", "/v1/settled", "/v1/change", "/v1/configuration",
         "/v1/tool", "/v1/command", "/v1/revisions", "/v1/revisions/N", "/v1/access", "/v1/act", "/v1/rehearsal", "/metrics",
     ];
 
-    /// <summary>Adds them.</summary>
+    /// <summary>Registers the routes.</summary>
     public void Map(IEndpointRouteBuilder app)
     {
         app.MapGet("/v1/status", Seen(Status));
@@ -77,7 +77,7 @@ internal sealed class ApiRoutes
         app.MapPost("/v1/rehearsal", Seen(_rehearsals.Begin));
     }
 
-    // Whoever may do anything may look.
+    // Wraps a handler so that it requires at least the viewer role.
     private RequestDelegate Seen(RequestDelegate answer) => context =>
         _changes.Refusal(context, AccessRole.Viewer) is { } refusal
             ? ApiServer.Refuse(context, StatusCodes.Status403Forbidden, ExitCode.NotPermitted, refusal)
@@ -157,7 +157,7 @@ internal sealed class ApiRoutes
     private Task CibBytes(HttpContext context) => ApiServer.Write(context, ReplyOf(context, _node.View),
         ReplyJson.Default.CibReply);
 
-    // Waits until the state has reached an index, and nothing is left to do.
+    // Long poll: waits until the given log index is committed and the cluster is idle.
     private async Task Settled(HttpContext context)
     {
         var query = new ApiQuery(context.Request.Query);
@@ -198,7 +198,7 @@ internal sealed class ApiRoutes
         Cib = CibImage.BytesFor(ApiServer.RoleOf(context, view.Cib.Configuration), view.Cib),
     };
 
-    // The next change is asked for before the condition is looked at: none is missed between the two.
+    // Subscribes to the next change before testing the condition, so that a change between the two steps is not missed.
     private async Task WaitUntil(Func<bool> condition, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -214,7 +214,7 @@ internal sealed class ApiRoutes
         }
         catch (OperationCanceledException)
         {
-            // It did not come for as long as a client may wait: the answer is what is there now.
+            // The long poll timed out; the caller responds with the current state.
         }
     }
 }

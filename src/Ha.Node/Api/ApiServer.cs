@@ -15,8 +15,8 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Ha.Node.Api;
 
-/// <summary>The node's interface: HTTP and JSON on a Unix socket, for the command line and for programs of this host.
-/// Who may use it is decided by the kernel's word about the peer, before a byte is read.</summary>
+/// <summary>The node's API server: HTTP and JSON on a Unix socket, for the CLI and other local programs. Clients are
+/// authorized by their socket credentials (SO_PEERCRED) before any request is read.</summary>
 internal sealed partial class ApiServer : IAsyncDisposable
 {
     private const UnixFileMode FolderMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
@@ -34,7 +34,7 @@ internal sealed partial class ApiServer : IAsyncDisposable
         _socket = socket;
     }
 
-    /// <summary>What is answered when the program itself is at fault.</summary>
+    /// <summary>Turns unhandled exceptions into an HTTP 500 response.</summary>
     internal static ExceptionHandlerOptions Failure { get; } = new()
     {
         ExceptionHandler = context => Refuse(
@@ -42,11 +42,8 @@ internal sealed partial class ApiServer : IAsyncDisposable
             "the node failed to answer; its log says more: journalctl -u ha"),
     };
 
-    /// <summary>Listens at <paramref name="socket"/>; a socket that a dead node left there is taken over.</summary>
-    /// <param name="socket">Path of the socket.</param>
-    /// <param name="routes">What can be asked.</param>
-    /// <param name="doorkeeper">Who may ask.</param>
-    /// <param name="cancel">Ends the start.</param>
+    /// <summary>Starts listening on <paramref name="socket"/>, replacing any stale socket left by a crashed
+    /// daemon.</summary>
     public static async Task<ApiServer> Start(
         string socket, ApiRoutes routes, Doorkeeper doorkeeper, CancellationToken cancel)
     {
@@ -79,14 +76,14 @@ internal sealed partial class ApiServer : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // Requests that still wait are cut off.
+            // Requests that are still waiting are aborted.
         }
 
         await _app.DisposeAsync().ConfigureAwait(false);
         File.Delete(_socket);
     }
 
-    /// <summary>Writes a reply as JSON.</summary>
+    /// <summary>Writes a JSON response once a response slot is free.</summary>
     internal static Task Write<T>(HttpContext context, T reply, JsonTypeInfo<T> type,
         int status = StatusCodes.Status200OK) =>
         ApiPlaces.InTurn(context, () => WriteNow(context, reply, type, status));
@@ -98,29 +95,29 @@ internal sealed partial class ApiServer : IAsyncDisposable
         return context.Response.WriteAsJsonAsync(reply, type, cancellationToken: context.RequestAborted);
     }
 
-    /// <summary>Writes a refusal as JSON.</summary>
+    /// <summary>Writes a JSON error response, with the exit code that the CLI should use.</summary>
     internal static Task Refuse(HttpContext context, int status, int code, string text) =>
         WriteNow(context, new ErrorReply { Code = code, Text = text }, ReplyJson.Default.ErrorReply, status);
 
-    /// <summary>Who made this request.</summary>
+    /// <summary>Returns the name of the user who made the request.</summary>
     internal static string PrincipalOf(HttpContext context) =>
         context.Features.Get<IConnectionItemsFeature>()?.Items["principal"] as string ?? "unknown";
 
-    /// <summary>The peer, as the kernel says.</summary>
+    /// <summary>Returns the client's socket credentials, or null if there are none.</summary>
     internal static PeerCredentials? PeerOf(HttpContext context) =>
         context.Features.Get<IConnectionItemsFeature>()?.Items[Doorkeeper.PeerItem] as PeerCredentials;
 
-    /// <summary>Path of the socket that this request came in at.</summary>
+    /// <summary>Returns the path of the socket on which the request arrived.</summary>
     internal static string SocketOf(HttpContext context) =>
         context.Features.Get<IConnectionItemsFeature>()?.Items[Doorkeeper.SocketItem] as string
             ?? CommandRoot.DefaultSocket;
 
-    /// <summary>The role of whoever made this request, by the configuration of now.</summary>
+    /// <summary>Returns the caller's role under the given configuration.</summary>
     internal static AccessRole RoleOf(HttpContext context, Configuration configuration) =>
         context.Features.Get<IConnectionItemsFeature>()?.Items[Doorkeeper.RoleItem]
             is Func<Configuration, AccessRole> roleOf ? roleOf(configuration) : AccessRole.None;
 
-    /// <summary>Sets what one peer, and all together, may ask of a server.</summary>
+    /// <summary>Applies <see cref="ApiLimits"/> to a Kestrel server.</summary>
     internal static void Limit(KestrelServerOptions options)
     {
         options.AddServerHeader = false;
@@ -136,7 +133,8 @@ internal sealed partial class ApiServer : IAsyncDisposable
         options.Limits.MinResponseDataRate = slowest;
     }
 
-    /// <summary>Every refusal says in words what was wrong, those of the server itself, too.</summary>
+    /// <summary>Middleware that adds a JSON error message to the errors that the HTTP server itself generates (bad
+    /// request, 404, 405).</summary>
     internal static async Task Explain(HttpContext context, RequestDelegate next)
     {
         try
@@ -179,7 +177,8 @@ internal sealed partial class ApiServer : IAsyncDisposable
     private static long LongestOf(HttpContext context) =>
         context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize ?? ApiLimits.MaxBodyBytes;
 
-    /// <summary>Makes the socket's folder where it is not there, lets our group in, removes an old socket.</summary>
+    /// <summary>Creates the socket's directory if needed, gives the haclient group access to it, and removes any stale
+    /// socket.</summary>
     internal static void PrepareFolder(string socket)
     {
         var folder = Path.GetDirectoryName(socket) ?? "/";
@@ -188,8 +187,8 @@ internal sealed partial class ApiServer : IAsyncDisposable
             Directory.CreateDirectory(folder, FolderMode);
         }
 
-        // systemd makes it for root's group, and a member of ours would not get to the socket. A folder that is open
-        // to all, or to its owner alone, is somebody else's affair.
+        // systemd creates the directory with group root, which would keep haclient members from reaching the socket. A
+        // directory with any other mode was set up by the administrator and is left unchanged.
         if (File.GetUnixFileMode(folder) == FolderMode)
         {
             GiveToGroup(folder);
@@ -202,7 +201,7 @@ internal sealed partial class ApiServer : IAsyncDisposable
     {
         if (new FileAccounts().GroupId("haclient") is { } group)
         {
-            // The caller may lack the right to give a file away; then only its own user may connect.
+            // If the daemon lacks permission to change the group, only its own user can connect.
             _ = Chown(path, uint.MaxValue, (uint)group);
         }
     }

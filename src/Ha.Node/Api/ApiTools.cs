@@ -7,15 +7,13 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Api;
 
-/// <summary>POST /v1/tool: a helper command that an agent called, carried out here, in the program that runs already.
-/// The body is the command's name, the resource (instance) whose agent calls it, and its words, with a zero byte
-/// between them; the answer is a line with the exit code and the bytes of the output, then the output, then what goes
-/// to the standard error.</summary>
+/// <summary>Handles POST /v1/tool: runs an agent tool such as crm_attribute inside the daemon. The body holds the tool
+/// name, the calling resource instance and the arguments, separated by NUL bytes. The response is a line with the exit
+/// code and the length of stdout in bytes, then stdout, then stderr.</summary>
 internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
 {
     private readonly AloneAttributes _alone = new(node, changes);
 
-    /// <summary>Answers a request.</summary>
     public Task Run(HttpContext context) => ApiBodies.With(context, ApiLimits.MaxToolBytes, Run);
 
     private async Task Run(HttpContext context, byte[] body)
@@ -37,7 +35,8 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
 
         if (ToolFiles.AreNeeded(name, options) || ToolFencing.IsLong(name, options))
         {
-            // The small program becomes the whole one then: it reads files with the rights of whoever calls, and waits.
+            // On refusal, the front-end client executes the full ha program, which reads files with the caller's
+            // permissions and can wait for a long time.
             await ApiServer.Refuse(
                 context, StatusCodes.Status409Conflict, ExitCode.BadData, "this is for the program that asks").ConfigureAwait(false);
             return;
@@ -85,7 +84,8 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
         }
     }
 
-    // Kept in the state, where all see it; and when its time has come made the attribute's own value.
+    // Implements attribute dampening: stores the value in a separate attribute that all nodes can see, and copies it to
+    // the real attribute when the delay expires.
     private async Task<ToolStep> Dampen(HttpContext context, ToolStep.Dampen step)
     {
         var later = DampenedValues.Prefix + step.Name;
@@ -96,7 +96,7 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
             return new ToolStep.Fail(ExitCode.NotPermitted, refusal);
         }
 
-        // A coordinator of the first release would not see a value that waits.
+        // Set the value immediately if any node runs the first release, whose coordinator ignores dampened values.
         if (step is not { Seconds: > 0, Value: { } value } || NodeBuild.OfFirstRelease(node.View.Cib) is not null)
         {
             var forgotten = await Set(later, null).ConfigureAwait(false);
@@ -139,7 +139,7 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
         switch (await changes.Propose(wanted, principal, isAgent: true, cancel).ConfigureAwait(false))
         {
             case ChangeOutcome.Ok ok:
-                // Who asks next sees it: agents do so at once.
+                // Wait until the change is visible locally, because agents read values back immediately.
                 var moved = node.NextChange(cancel);
                 while (node.View.CommitIndex < ok.Index)
                 {

@@ -9,13 +9,12 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Api;
 
-/// <summary>GET /v1/why/NAME: why something is as it is, or was.</summary>
+/// <summary>Handles GET /v1/why/NAME: explains the state of a resource or node, now or at a past time.</summary>
 internal sealed class ApiWhy(INodeGateway node, PlanMemory plans, Func<long> now)
 {
-    // What led to a moment mostly happened shortly before it.
+    // How far back to search for events that explain a past state. The cause is usually recent.
     private static readonly TimeSpan s_before = TimeSpan.FromHours(1);
 
-    /// <summary>Answers.</summary>
     public async Task Answer(HttpContext context)
     {
         var name = context.Request.RouteValues["name"] as string ?? "";
@@ -74,12 +73,12 @@ internal sealed class ApiWhy(INodeGateway node, PlanMemory plans, Func<long> now
                 mistake ?? CibNames.UnknownResourceOrNode(view.Cib, name))
             : isPromoted && WhyView.NotPromotable(view, name) is { } reason
             ? ApiServer.Refuse(context, StatusCodes.Status409Conflict, ExitCode.CannotBeReached, reason)
-            // What would have helped then helps nobody now.
+            // Suggested commands are omitted for a past state, since they no longer apply.
             : ApiServer.Write(
                 context, at is null ? why : why with { At = at, Next = [] }, ReplyJson.Default.WhyReply);
     }
 
-    // Of a clone its agent's words are those of what it is of.
+    // For a clone, the agent's notes are stored under the ID of the cloned resource.
     private static string MemberOf(Cib cib, string name) =>
         cib.Configuration.Resources.OfType<Clone>().FirstOrDefault(clone => clone.Id == name) is { } found
             ? found.Child.Id : name;

@@ -4,19 +4,19 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Api;
 
-/// <summary>What people send, before it may enter the log: who did it is the account that the kernel names, when is
-/// this node's time, and names are names. Nothing of that is taken from the client's text.</summary>
+/// <summary>Prepares a client's change for the log. The author comes from the socket credentials and the time from this
+/// node's clock, never from the client. Names are validated and free text is reduced to one line.</summary>
 internal static class ChangeSigning
 {
     private static readonly string[] s_fencingActions = ["reboot", "off", "on"];
 
-    /// <summary>Puts the person and the time into a change, and looks at its names.</summary>
-    /// <param name="cib">The state, which knows the nodes.</param>
-    /// <param name="change">As it came.</param>
-    /// <param name="person">The account at the other end of the connection.</param>
-    /// <param name="now">Seconds since 1970.</param>
-    /// <param name="signed">What may go on.</param>
-    /// <returns>Null, or why it may not.</returns>
+    /// <summary>Stamps a change with its author and time, and validates the names in it.</summary>
+    /// <param name="cib">The CIB, used to check node names.</param>
+    /// <param name="change">The change as received.</param>
+    /// <param name="person">The authenticated user.</param>
+    /// <param name="now">The current time in Unix seconds.</param>
+    /// <param name="signed">The stamped change.</param>
+    /// <returns>The reason for rejecting the change, or null if it is valid.</returns>
     public static string? Sign(Cib cib, CibChange change, string person, long now, out CibChange signed)
     {
         signed = change switch
@@ -60,7 +60,7 @@ internal static class ChangeSigning
         ? $"'{NameChecks.Shown(name)}' cannot be a name: {problem}"
         : null;
 
-    // A node that joined is known before a file names it.
+    // A node that has joined appears in the status before it is added to the configuration.
     private static string? NoNode(Cib cib, string name) =>
         cib.Configuration.Nodes.Any(node => node.Name == name) || cib.Status.Find(name) is not null
             ? null

@@ -6,8 +6,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Api;
 
-/// <summary>The state as bytes for those who ask, made once for each state: whole for admins, and for others without
-/// secrets. Digests of parameters are left out there, too: who has time could try passwords against them.</summary>
+/// <summary>Caches the encoded CIB for API clients: complete for admins, and with secrets redacted for other roles. The
+/// redacted form also omits parameter digests, which would allow offline password guessing.</summary>
 internal static class CibImage
 {
     private const string Hidden = "*****";
@@ -18,26 +18,26 @@ internal static class CibImage
     private static readonly ConditionalWeakTable<Cib, byte[]> s_open = [];
     private static readonly ConditionalWeakTable<Cib, Cib> s_read = [];
 
-    /// <summary>The bytes.</summary>
+    /// <summary>Returns the encoded CIB that a role may see.</summary>
     public static byte[] BytesFor(AccessRole role, Cib cib) => role == AccessRole.Admin
         ? s_whole.GetValue(cib, CibCodec.Encode)
         : s_open.GetValue(cib, Open);
 
-    /// <summary>The same as values.</summary>
+    /// <summary>Returns the decoded CIB that a role may see.</summary>
     public static Cib For(AccessRole role, Cib cib) => role == AccessRole.Admin ? cib : s_read.GetValue(cib, Read);
 
     private static Cib Read(Cib cib) =>
         CibCodec.TryDecode(BytesFor(AccessRole.Viewer, cib), out Cib? open, out var error) ? open!
         : throw new InvalidOperationException($"a state without secrets cannot be read: {error}");
 
-    // Of the text, not value by value: what is added to the state later is covered, too.
+    // Redacts the generic JSON tree instead of specific properties, so that new CIB fields are covered automatically.
     private static byte[] Open(Cib cib)
     {
         var root = JsonNode.Parse(CibCodec.Encode(cib))!;
         Hide(root);
         if (root[nameof(Cib.SourceText)] is not null)
         {
-            // The cluster file as somebody wrote it, with whatever stands in it.
+            // The original configuration file may contain secrets anywhere.
             root[nameof(Cib.SourceText)] = "";
         }
 

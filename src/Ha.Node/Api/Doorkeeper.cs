@@ -8,29 +8,30 @@ using Microsoft.AspNetCore.Connections.Features;
 
 namespace Ha.Node.Api;
 
-/// <summary>Decides who may use the interface, by the kernel's word about the peer and before a byte of it is read.
-/// Whoever may not gets a refusal in words.</summary>
-/// <param name="accounts">Users and groups.</param>
-/// <param name="ownUserId">The node's own user, who may.</param>
-/// <param name="log">Is told who was turned away; null for nobody.</param>
+/// <summary>Authorizes connections to the API socket by their peer credentials, before reading any data. Rejected
+/// clients receive an error message.</summary>
+/// <param name="accounts">This host's users and groups.</param>
+/// <param name="ownUserId">The daemon's user, who is always allowed.</param>
+/// <param name="log">Logs denials; may be null.</param>
 internal sealed class Doorkeeper(IAccounts accounts, int ownUserId, AccessLog? log = null)
 {
-    /// <summary>Where a connection keeps its <see cref="PeerCredentials"/>.</summary>
+    /// <summary>The key of the connection item that holds the <see cref="PeerCredentials"/>.</summary>
     public const string PeerItem = "peer";
 
-    /// <summary>Where it keeps what tells its role.</summary>
+    /// <summary>The key of the connection item that holds a function from the configuration to the client's
+    /// role.</summary>
     public const string RoleItem = "role";
 
-    /// <summary>Where it keeps the path that it came in at.</summary>
+    /// <summary>The key of the connection item that holds the socket path.</summary>
     public const string SocketItem = "socket";
 
     private readonly Lock _gate = new();
     private readonly Dictionary<int, int> _open = [];
 
-    /// <summary>As root, the node's own user and the members of haclient may.</summary>
+    /// <summary>Creates an authorizer that allows root, the daemon's user and members of haclient.</summary>
     public static Doorkeeper OfHost(AccessLog? log = null) => new(new FileAccounts(), PeerCredentials.OwnUserId, log);
 
-    /// <summary>Lets a connection in, or refuses it and closes it.</summary>
+    /// <summary>Accepts a connection, or sends an error and closes it.</summary>
     public async Task Admit(ConnectionContext connection, ConnectionDelegate next)
     {
         var socket = connection.Features.Get<IConnectionSocketFeature>()?.Socket;

@@ -4,14 +4,14 @@ using Ha.Node.Events;
 
 namespace Ha.Node.Api;
 
-/// <summary>Which events somebody asks for; null does not matter.</summary>
+/// <summary>The criteria of an event query. A null criterion matches everything.</summary>
 internal sealed record EventFilter(
     string? Node, string? Resource, string? Kind, string? Transition, DateTimeOffset? Since)
 {
-    /// <summary>Finds them: the latest are in memory, those before in the history.</summary>
-    /// <param name="node">The node that is asked.</param>
-    /// <param name="after">Only those with a higher number.</param>
-    /// <param name="cancel">Ends the waiting.</param>
+    /// <summary>Returns the matching events: recent ones from memory and older ones from the history.</summary>
+    /// <param name="node">The node to query.</param>
+    /// <param name="after">Only events with a higher number are returned.</param>
+    /// <param name="cancel">Cancels the query.</param>
     public async Task<EventsReply> Find(INodeGateway node, long after, CancellationToken cancel)
     {
         var known = node.EventsAfter(0);
@@ -19,7 +19,7 @@ internal sealed record EventFilter(
         var latest = known.Where(item => item.Number > after).ToList();
         var found = latest.Where(item => Passes(item) && string.CompareOrdinal(item.At, since) >= 0).ToList();
 
-        // Whoever goes on from the last answer, or asks for the last while only, is spared the database.
+        // Skip the history database if the events in memory cover the requested range.
         var isAll = known is [var first, ..]
             && (first.Number <= after || string.CompareOrdinal(first.At, since) < 0);
         var before = isAll || found.Count >= EventLog.Limit

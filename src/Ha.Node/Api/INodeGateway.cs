@@ -6,27 +6,28 @@ using Ha.Resources.Linux.Cgroups;
 
 namespace Ha.Node.Api;
 
-/// <summary>What the interface may see and do of the running node: the only door between the two.</summary>
+/// <summary>The API's only access to the running node.</summary>
 internal interface INodeGateway
 {
     /// <summary>The latest committed state.</summary>
     ReplicaView View { get; }
 
-    /// <summary>Completes at the next committed change or change of the epoch.</summary>
+    /// <summary>Completes at the next committed change or epoch change.</summary>
     Task NextChange(CancellationToken cancel);
 
-    /// <summary>Puts a change into the cluster's log, and waits for what became of it.</summary>
+    /// <summary>Proposes a change to the replicated log and waits for the outcome.</summary>
     Task<ChangeOutcome> Propose(CibChange change, string principal, TimeSpan deadline, CancellationToken cancel);
 
-    /// <summary>What a resource's processes on this host use; null where it has none, or nobody knows them.</summary>
+    /// <summary>Returns the CPU and memory usage of a resource's local processes, or null if it has none or they are
+    /// not tracked.</summary>
     ResourceUsage? UsageOf(string resource);
 
-    /// <summary>The latest events with a number above <paramref name="after"/>, oldest first: those in memory.</summary>
+    /// <summary>Returns the in-memory events numbered above <paramref name="after"/>, oldest first.</summary>
     IReadOnlyList<EventReply> EventsAfter(long after);
 
-    /// <summary>Looks into the node's history.</summary>
-    /// <param name="stream">One of <see cref="Ha.Node.Events.PastStreams"/>.</param>
-    /// <param name="query">What is wanted.</param>
-    /// <param name="cancel">Ends the waiting.</param>
+    /// <summary>Queries the node's history.</summary>
+    /// <param name="stream">One of <see cref="Events.PastStreams"/>.</param>
+    /// <param name="query">The query.</param>
+    /// <param name="cancel">Cancels the query.</param>
     Task<HistoryAnswer> Past(string stream, HistoryQuery query, CancellationToken cancel);
 }

@@ -3,16 +3,17 @@ using Ha.Policy;
 
 namespace Ha.Node.Api;
 
-/// <summary>The plan for the latest state, kept for a second: however many ask, it is made once.</summary>
+/// <summary>Caches the scheduler's plan for the latest state and the current second, so that concurrent requests
+/// compute it only once.</summary>
 internal sealed class PlanMemory
 {
     private readonly Lock _gate = new();
     private (ReplicaView View, long At, Plan Plan)? _last;
 
-    /// <summary>How long the last plan took.</summary>
+    /// <summary>How long the last plan took to compute.</summary>
     public TimeSpan Took { get; private set; }
 
-    /// <summary>The plan for a state at a time in seconds.</summary>
+    /// <summary>Returns the plan for a state at a time given in Unix seconds.</summary>
     public Plan Of(ReplicaView view, long now)
     {
         lock (_gate)

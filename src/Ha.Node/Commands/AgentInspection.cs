@@ -9,16 +9,17 @@ using Ha.Resources.Secrets;
 
 namespace Ha.Node.Commands;
 
-/// <summary>Asks the agents of this host whether a cluster file gives them what they need.</summary>
+/// <summary>Validates a configuration file against this host: agent metadata, secrets, database prerequisites, alert
+/// programs and the watchdog.</summary>
 internal static class AgentInspection
 {
-    /// <summary>How many agents are asked at once.</summary>
     private const int AtOnce = 4;
 
-    /// <summary>The file with what its agents say added: an error makes it unusable, as any other would.</summary>
-    /// <param name="read">A file that is right as far as it goes.</param>
-    /// <param name="settings">Where agents are.</param>
-    /// <param name="cancel">Ends the waiting.</param>
+    /// <summary>Returns the file with this host's diagnostics added. As with any other error, an error found here makes
+    /// the configuration unusable.</summary>
+    /// <param name="read">The parsed file; returned unchanged if it already has errors.</param>
+    /// <param name="settings">Provides the agent directories.</param>
+    /// <param name="cancel">Cancels the agent queries.</param>
     public static async Task<ClusterFile> Of(ClusterFile read, NodeSettings settings, CancellationToken cancel)
     {
         if (read.Configuration is not { } configuration)
@@ -41,7 +42,8 @@ internal static class AgentInspection
         return new ClusterFile(isWrong ? null : configuration, [.. read.Diagnostics, .. found]);
     }
 
-    // A host that is no node of the cluster has nothing to do with its databases.
+    // Runs the built-in agents' host checks. They are skipped without root, and on a host that is not a cluster node
+    // and so runs no databases.
     private static async Task<IReadOnlyList<Diagnostic>> Hosts(
         Configuration configuration, List<Primitive> primitives, SecretStore secrets, string self,
         CancellationToken cancel)
@@ -66,7 +68,7 @@ internal static class AgentInspection
                 .Select(pair => new KeyValuePair<string, string>(pair.Name, pair.Value ?? "")));
             if (secrets.Resolve(parameters, out var resolved).Length > 0)
             {
-                // The missing secret is told already.
+                // The missing secret has already been reported.
                 continue;
             }
 
@@ -80,7 +82,7 @@ internal static class AgentInspection
         return diagnostics.Items;
     }
 
-    // The coordinator calls them, whichever node that is.
+    // Alert programs must exist on every node, because any node can become the coordinator that runs them.
     private static IReadOnlyList<Diagnostic> MissingAlerts(Configuration configuration, string self)
     {
         var diagnostics = new DiagnosticList();
@@ -144,7 +146,7 @@ internal static class AgentInspection
         }
     }
 
-    // Who is not root cannot see the secrets, and is told nothing about them.
+    // Skipped for non-root users, who cannot read the secret store.
     private static IReadOnlyList<Diagnostic> Missing(Primitive primitive, SecretStore secrets)
     {
         var diagnostics = new DiagnosticList();

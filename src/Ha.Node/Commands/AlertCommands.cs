@@ -7,10 +7,9 @@ using Ha.Node.Alerts;
 
 namespace Ha.Node.Commands;
 
-/// <summary>`ha alerts ...`: does who should hear of events hear of them?</summary>
+/// <summary>The <c>ha alerts</c> commands, which test alert delivery.</summary>
 internal static class AlertCommands
 {
-    /// <summary>Adds them.</summary>
     public static void AddTo(RootCommand root)
     {
         var name = Arguments.Name("name", "Only this alert");
@@ -58,7 +57,7 @@ internal static class AlertCommands
         return reply.Results.All(result => result.Trouble.Length == 0) ? ExitCode.Ok : ExitCode.Failed;
     }
 
-    /// <summary>Tells receivers of a test.</summary>
+    /// <summary>Sends a test notification to every recipient of the given alerts.</summary>
     internal static async Task<AlertTestReply> Tell(
         IAlertReceiver receiver, IEnumerable<Alert> alerts, Cib cib, string node, CancellationToken cancel)
     {

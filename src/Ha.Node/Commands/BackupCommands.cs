@@ -6,13 +6,12 @@ using Ha.Cli.Commands.Changes;
 
 namespace Ha.Node.Commands;
 
-/// <summary>`ha backup` and `ha restore`.</summary>
+/// <summary>The <c>ha backup</c> and <c>ha restore</c> commands.</summary>
 internal static class BackupCommands
 {
     private const string HostFolder = "/etc/ha";
     private const long MaxBytes = 256 * 1024 * 1024;
 
-    /// <summary>Adds them.</summary>
     public static void AddTo(RootCommand root)
     {
         root.Add(Backup());
@@ -32,7 +31,7 @@ internal static class BackupCommands
             var call = CommandRoot.InvocationOf(parsed);
             if (PeerCredentials.OwnUserId != 0)
             {
-                // Others are shown a configuration without its passwords.
+                // Other users may receive the configuration with its passwords redacted.
                 return call.Fail(ExitCode.NotPermitted, "a backup holds every password: it needs root");
             }
 

@@ -5,11 +5,11 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Commands;
 
-/// <summary>What `ha backup` writes: a tar archive with the running configuration, the text that it was made from, and
-/// this host's own files.</summary>
+/// <summary>The format of <c>ha backup</c>: a tar archive with the running configuration, its source text and this
+/// host's local files.</summary>
 internal static class BackupFile
 {
-    /// <summary>Longest file in it, and the longest archive that is read.</summary>
+    /// <summary>The maximum size of a file read from the archive.</summary>
     private const long MaxBytes = 64 * 1024 * 1024;
     private const int MaxEntries = 10_000;
     private const string Exact = "configuration";
@@ -18,16 +18,18 @@ internal static class BackupFile
     private const string SecretFolder = "secrets/";
     private const string StateFolder = "state/";
 
-    // Who may sign in to the page, and the certificate that they trust. The rest of that folder is the cluster's.
+    // The web UI's sign-in tokens and TLS certificate. The rest of the state directory is cluster state and is not
+    // backed up.
     private static readonly string[] s_stateFiles = ["page-tokens.json", "page.pem"];
 
     private const UnixFileMode Own = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    /// <summary>Makes the archive.</summary>
-    /// <param name="cib">The state of the cluster.</param>
-    /// <param name="hostFolder">/etc/ha.</param>
-    /// <param name="stateFolder">/var/lib/ha: secrets are in it, and who may see the page.</param>
-    /// <param name="now">The archive's time.</param>
+    /// <summary>Creates the archive.</summary>
+    /// <param name="cib">The current CIB.</param>
+    /// <param name="hostFolder">The configuration directory, /etc/ha.</param>
+    /// <param name="stateFolder">The state directory, /var/lib/ha, which holds the secrets and the web UI's
+    /// files.</param>
+    /// <param name="now">The modification time of the entries.</param>
     public static byte[] Of(Cib cib, string hostFolder, string stateFolder, DateTimeOffset now)
     {
         using var bytes = new MemoryStream();
@@ -46,7 +48,7 @@ internal static class BackupFile
             {
                 foreach (var path in files)
                 {
-                    // A link is kept as what it leads to: it may lead elsewhere on another host.
+                    // Store a symlink's content, because the link may point elsewhere on another host.
                     if (RegularFile.Read(path, HoconDocument.MaxBytes, out var file).Length == 0)
                     {
                         Add(archive, prefix + Path.GetRelativePath(folder, path), file!.Bytes, file.Mode, now);
@@ -58,11 +60,11 @@ internal static class BackupFile
         return bytes.ToArray();
     }
 
-    /// <summary>Reads one.</summary>
+    /// <summary>Reads an archive.</summary>
     /// <param name="bytes">The archive.</param>
-    /// <param name="change">The configuration; null when there is a mistake.</param>
-    /// <param name="files">This host's files: where each belongs, below /etc/ha or the folder of secrets.</param>
-    /// <returns>Empty, or what is wrong with it.</returns>
+    /// <param name="change">The change that restores the configuration; null if none could be read.</param>
+    /// <param name="files">The host's files, each with its destination.</param>
+    /// <returns>An error message, or empty on success.</returns>
     public static string Read(
         byte[] bytes, out CibChange.SetConfiguration? change, out IReadOnlyList<BackedUpFile> files)
     {
@@ -115,7 +117,7 @@ internal static class BackupFile
         };
         var name = entry.Name.Length > prefix.Length ? entry.Name[prefix.Length..] : "";
 
-        // An archive may come from anywhere: no name leads out of its folder.
+        // The archive is untrusted, so reject names that would escape the destination directory.
         return name.Length > 0 && !name.Split('/').Any(part => part is "" or "." or "..")
             && (place != BackupPlace.State || s_stateFiles.Contains(name))
             && entry.EntryType is TarEntryType.RegularFile or TarEntryType.V7RegularFile
@@ -142,22 +144,22 @@ internal static class BackupFile
     }
 }
 
-/// <summary>Folders that a host's own files belong to.</summary>
+/// <summary>The directory in which a backed-up file belongs.</summary>
 internal enum BackupPlace
 {
-    /// <summary>/etc/ha.</summary>
+    /// <summary>The configuration directory, /etc/ha.</summary>
     Host,
 
-    /// <summary>The folder of secrets.</summary>
+    /// <summary>The secrets directory.</summary>
     Secrets,
 
-    /// <summary>The state folder.</summary>
+    /// <summary>The state directory.</summary>
     State,
 }
 
-/// <summary>A host's own file in a backup.</summary>
-/// <param name="Place">Where it belongs.</param>
-/// <param name="Name">Its name there.</param>
-/// <param name="Bytes">What is in it.</param>
-/// <param name="Mode">Who may do what with it.</param>
+/// <summary>A host-local file in a backup.</summary>
+/// <param name="Place">The destination directory.</param>
+/// <param name="Name">The path relative to that directory.</param>
+/// <param name="Bytes">The content.</param>
+/// <param name="Mode">The file permissions.</param>
 internal sealed record BackedUpFile(BackupPlace Place, string Name, byte[] Bytes, UnixFileMode Mode);

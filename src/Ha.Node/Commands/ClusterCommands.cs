@@ -15,25 +15,25 @@ using Ha.Resources.Agents.Systemd;
 
 namespace Ha.Node.Commands;
 
-/// <summary>`ha cluster make` and `ha cluster join`: from empty hosts to a cluster on the embedded engine.</summary>
+/// <summary>The <c>ha cluster make</c> and <c>ha cluster join</c> commands, which set up a new cluster on the embedded
+/// engine.</summary>
 internal static class ClusterCommands
 {
-    // Half a minute for a start, which takes a second.
+    // Poll for 30 s; the daemon normally starts in about a second.
     private const int MostTries = 150;
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Adds them.</summary>
     public static void AddTo(RootCommand root) => root.Add(new Command("cluster", "Make a cluster, or join one")
     {
         Make(), Join(),
     });
 
-    /// <summary>The node's file, as an option of commands that read it.</summary>
+    /// <summary>Creates the --config option, the path of node.conf.</summary>
     public static Option<string> Config() =>
         new("--config") { Description = $"The node's file (default: {NodeFile.DefaultPath}, where there is one)" };
 
-    /// <summary>Reads NAME=ADDRESS[,ADDRESS...].</summary>
-    /// <returns>The node, without a number; or what is wrong.</returns>
+    /// <summary>Parses NAME=ADDRESS[,ADDRESS...].</summary>
+    /// <returns>The node, without an ID yet, or an error.</returns>
     public static (EngineNode? Node, string Error) NodeOf(string text)
     {
         var cut = text.IndexOf('=', StringComparison.Ordinal);
@@ -51,7 +51,7 @@ internal static class ClusterCommands
             : (new EngineNode(0, name, 1, read.OfType<IPAddress>().ToValueList()), "");
     }
 
-    /// <summary>Invites nodes, and prints what to type on their hosts.</summary>
+    /// <summary>Creates invitations for nodes and prints the join command to run on each.</summary>
     public static int Invite(
         Invocation call, NodeSettings settings, NodeList list, EngineNode here, IEnumerable<EngineNode> guests)
     {
@@ -76,7 +76,7 @@ internal static class ClusterCommands
         return Tell(call, list, invited);
     }
 
-    /// <summary>Prints who is in the cluster, for programs, and how the others join, for people.</summary>
+    /// <summary>Prints the join commands for the invited nodes. JSON output also includes the node list.</summary>
     public static int Tell(Invocation call, NodeList list, IReadOnlyList<InvitationReply> invited)
     {
         var reply = new MembershipReply { Nodes = [.. list.Nodes.Select(node => node.Name)], Invited = invited };
@@ -126,7 +126,8 @@ internal static class ClusterCommands
         return command;
     }
 
-    // Another file than the service's own is somebody's trial. Whoever joins next finds the node there.
+    // Starts ha.service and waits for the daemon, so that it is up when the next node joins. A non-default node.conf
+    // indicates a test setup, for which the service is not started.
     private static async Task<string> Begin(Invocation call, string config, CancellationToken cancel)
     {
         if (config != NodeFile.DefaultPath || !await UnitStart.Begin(cancel).ConfigureAwait(false))
@@ -225,7 +226,7 @@ internal static class ClusterCommands
         _ => "",
     };
 
-    // The list comes last: without it the engine does not begin.
+    // The node list is written last, because the engine does not start without it and so never sees a partial setup.
     private static string Keep(NodeSettings settings, string config, string name, NodeList list, string key)
     {
         var error = KeepSettings(settings, config, name);
@@ -233,7 +234,7 @@ internal static class ClusterCommands
         return error.Length > 0 ? error : PrivateFile.Write(settings.NodesFile, NodesFile.Write(list));
     }
 
-    // What a person wrote stays, and what differs comes after it.
+    // Preserves the existing node.conf and appends only the settings that must change.
     private static string KeepSettings(NodeSettings settings, string config, string name)
     {
         var text = new StringBuilder();

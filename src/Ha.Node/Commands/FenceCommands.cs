@@ -10,11 +10,10 @@ using Ha.Resources.Fencing;
 
 namespace Ha.Node.Commands;
 
-/// <summary>`ha fence ...`: who can be made harmless by what, does it answer, and what was done. Nothing here switches
-/// anything: that is `ha node fence`.</summary>
+/// <summary>The read-only <c>ha fence</c> commands: test the fence devices and show targets, levels and history. To
+/// actually fence a node, use <c>ha node fence</c>.</summary>
 internal static class FenceCommands
 {
-    /// <summary>Adds them.</summary>
     public static void AddTo(RootCommand root) => root.Add(new Command("fence", "Can every node be made surely harmless, and what was done")
     {
         Test(), Targets(), Levels(), History(),
@@ -146,9 +145,9 @@ internal static class FenceCommands
         return (new Found(cib, state.Node, online), ExitCode.Ok);
     }
 
-    /// <summary>What is asked about.</summary>
-    /// <param name="Cib">The configuration and the history.</param>
-    /// <param name="Self">This host, as a node.</param>
-    /// <param name="Online">Nodes that are surely on.</param>
+    /// <summary>The input of a fence command.</summary>
+    /// <param name="Cib">The configuration and the fencing history.</param>
+    /// <param name="Self">This host's node name.</param>
+    /// <param name="Online">The nodes known to be powered on.</param>
     private sealed record Found(Cib Cib, string Self, IReadOnlyList<string> Online);
 }

@@ -6,23 +6,24 @@ using Ha.Resources.Fencing;
 
 namespace Ha.Node.Commands;
 
-/// <summary>Asks devices how they are, and what they say of the nodes that they can fence. A device that says off of a
-/// node that works would switch another one, or nothing.</summary>
-/// <param name="agents">The fence agents of this host.</param>
-/// <param name="descriptions">What they say of themselves.</param>
+/// <summary>Implements <c>ha fence test</c>: runs monitor on each fence device and queries the power state of each of
+/// its targets. A device that reports a running node as off is misconfigured, and would fence the wrong machine or
+/// none.</summary>
+/// <param name="agents">This host's fence agents.</param>
+/// <param name="descriptions">The agents' metadata.</param>
 internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descriptions)
 {
-    /// <summary>How many devices are asked at once; each is asked one thing at a time.</summary>
+    /// <summary>The number of devices queried in parallel. Each device receives one query at a time.</summary>
     private const int AtOnce = 4;
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>Runs it.</summary>
-    /// <param name="configuration">Devices, levels, nodes.</param>
-    /// <param name="only">Only for this node; null for all.</param>
-    /// <param name="self">This host, as a node.</param>
-    /// <param name="online">Nodes that are surely on; this host is one.</param>
-    /// <param name="cancel">Ends it.</param>
+    /// <summary>Runs the test.</summary>
+    /// <param name="configuration">The devices, levels and nodes.</param>
+    /// <param name="only">The target node to test, or null for all.</param>
+    /// <param name="self">This host's node name, which always counts as powered on.</param>
+    /// <param name="online">The nodes known to be powered on.</param>
+    /// <param name="cancel">Cancels the test.</param>
     public async Task<FenceTestReply> Run(
         Configuration configuration, string? only, string self, IReadOnlyList<string> online, CancellationToken cancel)
     {

@@ -14,14 +14,12 @@ using Ha.Node.Settings;
 
 namespace Ha.Node.Commands;
 
-/// <summary>Commands on a cluster file: apply, diff, check. The file is read here, on the caller's side; the cluster
-/// gets
-/// what was read, with the places.</summary>
+/// <summary>The commands that take a configuration file: apply, diff and check. The CLI parses the file and sends the
+/// result, with source locations, to the daemon.</summary>
 internal static class FileCommands
 {
     private const string DefaultFile = "/etc/ha/cluster.conf";
 
-    /// <summary>Adds them.</summary>
     public static void AddTo(RootCommand root)
     {
         root.Add(Check());

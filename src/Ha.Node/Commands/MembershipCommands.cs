@@ -9,10 +9,11 @@ using Ha.Node.Settings;
 
 namespace Ha.Node.Commands;
 
-/// <summary>`ha node add` and `ha node remove`: the list of nodes changes here, and goes round by itself.</summary>
+/// <summary>The <c>ha node add</c> and <c>ha node remove</c> commands. They edit the local node list, which the
+/// embedded engine then propagates to the other nodes.</summary>
 internal static class MembershipCommands
 {
-    /// <summary>A node joins the cluster.</summary>
+    /// <summary>Creates <c>ha node add</c>, which adds and invites a node.</summary>
     public static Command Add()
     {
         var node = new Argument<string>("node") { Description = "NAME=ADDRESS; the name alone invites a node of the cluster once more" };
@@ -42,7 +43,7 @@ internal static class MembershipCommands
         return command;
     }
 
-    /// <summary>A node leaves the cluster for good.</summary>
+    /// <summary>Creates <c>ha node remove</c>, which removes a node permanently.</summary>
     public static Command Remove()
     {
         var name = Arguments.Name("node", "The node");
@@ -56,7 +57,8 @@ internal static class MembershipCommands
                 return call.Fail(ExitCode.NoSuchObject, $"there is no node '{gone}'; there are {string.Join(", ", list.Nodes.Select(node => node.Name))}");
             }
 
-            // What runs on a node that nobody asks any more would run twice.
+            // Only a stopped node may be removed. Otherwise its resources would keep running unmanaged and also be
+            // started elsewhere.
             if (gone == here.Name || status.Nodes.FirstOrDefault(node => node.Name == gone) is { State: not ("offline" or "unseen") })
             {
                 return call.Fail(
@@ -114,7 +116,8 @@ internal static class MembershipCommands
             : call.Fail(answer.Error ?? new ErrorReply { Code = ExitCode.Failed, Text = "the node does not answer" });
     }
 
-    // One node at a time, by those who have the majority: two lists that follow each other let no two sides decide.
+    // Saves the node list, which requires quorum. Changing one node at a time makes the old and new majorities overlap,
+    // which prevents split brain.
     private static int Keep(Invocation call, NodeSettings settings, NodeList list, StatusReply status)
     {
         if (NodeListChecks.Mistake(list) is { Length: > 0 } mistake)

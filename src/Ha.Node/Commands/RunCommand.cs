@@ -9,10 +9,9 @@ using Ha.Node.Settings;
 
 namespace Ha.Node.Commands;
 
-/// <summary>`ha run`: the node itself.</summary>
+/// <summary>The <c>ha run</c> command, which runs the daemon.</summary>
 internal static class RunCommand
 {
-    /// <summary>Adds it.</summary>
     public static void AddTo(RootCommand root)
     {
         var config = new Option<string>("--config") { Description = $"The node's file (default: {NodeFile.DefaultPath}, where there is one)" };
@@ -34,7 +33,7 @@ internal static class RunCommand
                 return code;
             }
 
-            // The command line wins over the file.
+            // Command line options override node.conf.
             var settings = file with
             {
                 Name = parsed.GetValue(name) ?? file.Name,
@@ -49,8 +48,8 @@ internal static class RunCommand
         root.Add(command);
     }
 
-    /// <summary>Reads the node's file; one that nobody named may be missing.</summary>
-    /// <returns>The settings, or the exit code after the mistakes were told.</returns>
+    /// <summary>Reads node.conf. If no path is given, a missing file yields the default settings.</summary>
+    /// <returns>The settings, or null and an exit code after printing the errors.</returns>
     public static (int Code, NodeSettings? Settings) ReadFile(Invocation call, string? path)
     {
         var defaults = new NodeSettings();

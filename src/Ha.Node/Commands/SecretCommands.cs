@@ -7,17 +7,16 @@ using Ha.Resources.Secrets;
 
 namespace Ha.Node.Commands;
 
-/// <summary>`ha secret ...`: passwords that the cluster file names and does not hold. They stay on this host: each node
-/// that may use one needs it.</summary>
+/// <summary>The <c>ha secret</c> commands, which manage passwords that the configuration refers to by name. Secrets are
+/// not replicated: each must be set on every node that may use it.</summary>
 internal static class SecretCommands
 {
-    /// <summary>Adds them.</summary>
     public static void AddTo(RootCommand root) => root.Add(new Command("secret", "Passwords that the cluster file only names")
     {
         Set(), List(), Remove(),
     });
 
-    // The cluster's own names are no secrets'.
+    // Do not offer node and resource names as completions for a secret's name.
     private static Argument<string> Name(string description)
     {
         var name = Arguments.Name("name", description);
@@ -89,7 +88,7 @@ internal static class SecretCommands
         return ExitCode.Ok;
     }
 
-    /// <summary>What comes on the standard input. At a terminal nobody looking over a shoulder sees it.</summary>
+    /// <summary>Reads a secret from stdin, without echo on a terminal. Returns null if none is given.</summary>
     public static string? Secret(Invocation call)
     {
         if (Console.IsInputRedirected)
@@ -97,7 +96,7 @@ internal static class SecretCommands
             return Console.In.ReadToEnd().TrimEnd('\n', '\r') is { Length: > 0 } text ? text : null;
         }
 
-        // A program that wants JSON is not asked.
+        // Never prompt in JSON mode, where the caller is a program.
         if (!call.Interactive || call.Json)
         {
             return null;

@@ -8,13 +8,12 @@ using Ha.Node.Web;
 
 namespace Ha.Node.Commands;
 
-/// <summary>`ha token ...`: who may sign in to the page of this host.</summary>
+/// <summary>The <c>ha token</c> commands, which manage the sign-in tokens for this host's web UI.</summary>
 internal static class TokenCommands
 {
     private static readonly TimeSpan s_usual = TimeSpan.FromDays(90);
     private static readonly TimeSpan s_longest = TimeSpan.FromDays(3660);
 
-    /// <summary>Adds them.</summary>
     public static void AddTo(RootCommand root) => root.Add(new Command("token", "Who may sign in to the page of this host")
     {
         Add(), List(), Remove(),

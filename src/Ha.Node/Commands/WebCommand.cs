@@ -12,11 +12,10 @@ using Microsoft.Extensions.Hosting;
 
 namespace Ha.Node.Commands;
 
-/// <summary>`ha web`: the page on this host's own address, for whoever may use the node's socket, until Ctrl-C. The
-/// node serves nothing for it but answers at its socket.</summary>
+/// <summary>The <c>ha web</c> command: serves the web UI on 127.0.0.1 until Ctrl-C, for a user with access to the
+/// daemon's socket. This process is the web server and forwards API requests to that socket.</summary>
 internal static class WebCommand
 {
-    /// <summary>Adds it.</summary>
     public static void AddTo(RootCommand root)
     {
         var port = new Option<int>("--port") { Description = "Where, on 127.0.0.1 (default: any that is free)" };
@@ -112,7 +111,7 @@ internal static class WebCommand
         return ExitCode.Ok;
     }
 
-    // Where there is a desktop. Whoever has none has the address.
+    // Opens a browser only in a graphical session. The URL has already been printed.
     private static void Open(string address)
     {
         if (string.IsNullOrEmpty(Environment.GetEnvironmentVariable("DISPLAY"))
@@ -131,7 +130,7 @@ internal static class WebCommand
         }
         catch (Win32Exception)
         {
-            // There is no such program.
+            // xdg-open is not installed.
         }
     }
 }

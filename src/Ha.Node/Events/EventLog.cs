@@ -8,16 +8,15 @@ using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Node.Events;
 
-/// <summary>What happened, as events for people: made from the committed changes, so that every node tells the same
-/// story.
-/// </summary>
+/// <summary>The in-memory log behind <c>ha events</c>. Events are derived from committed changes, so all nodes show the
+/// same ones.</summary>
 internal sealed class EventLog
 {
-    /// <summary>How many events are kept in memory.</summary>
+    /// <summary>The maximum number of events in memory.</summary>
     public const int Limit = 10_000;
 
-    /// <summary>Events of one change have numbers of their own, which are the same on every node and after every start:
-    /// the change's place in the log times this, and on from there.</summary>
+    /// <summary>The size of the range of event numbers reserved for each log entry. An event's number is the log index
+    /// times this, plus its position, and so is the same on every node and across restarts.</summary>
     public const long NumbersOfChange = 10_000;
 
     private readonly Lock _gate = new();
@@ -26,10 +25,10 @@ internal sealed class EventLog
     private readonly EventTimes _times = new();
     private readonly MemberNews _members = new();
 
-    // What this node had to tell before it knew of any change, and so how far the numbers are.
+    // Local events that occurred before the first committed change. They wait here until they can be numbered.
     private readonly Queue<(EventReply Item, DateTimeOffset At)> _early = new();
 
-    /// <summary>Events with a number above <paramref name="after"/>, oldest first.</summary>
+    /// <summary>Returns the events numbered above <paramref name="after"/>, oldest first.</summary>
     public IReadOnlyList<EventReply> After(long after)
     {
         lock (_gate)
@@ -38,16 +37,17 @@ internal sealed class EventLog
         }
     }
 
-    /// <summary>One sentence about a change that somebody made, for the journal.</summary>
+    /// <summary>Returns a one-line description of a user's change, for the journal.</summary>
     public static string Words(string principal, CibChange change) =>
         EventsOf(new CommittedChange(0, 0, "", principal, change, "")).FirstOrDefault()?.Text
             ?? $"{principal}: {(change is CibChange.SetAttribute set ? Words(set) : change.GetType().Name)}";
 
-    /// <summary>Adds what committed changes mean.</summary>
+    /// <summary>Adds the events of committed changes.</summary>
     /// <param name="changes">The changes.</param>
-    /// <param name="at">The time of day. Older changes, which a node reads again when it starts, keep their own.</param>
-    /// <param name="before">The status before them; null for one that nobody knows.</param>
-    /// <param name="behind">How far the cluster's clock is behind the time of day.</param>
+    /// <param name="at">The current wall-clock time. Old changes that are replayed at startup keep their own
+    /// timestamps.</param>
+    /// <param name="before">The status before the changes; null if unknown.</param>
+    /// <param name="behind">How far the cluster clock lags behind the wall clock.</param>
     public void Add(
         ValueList<CommittedChange> changes, DateTimeOffset at, Status? before = null, TimeSpan behind = default)
     {
@@ -74,8 +74,8 @@ internal sealed class EventLog
         }
     }
 
-    /// <summary>Takes note of who came and went before this program began. The events of that time are in the history.
-    /// </summary>
+    /// <summary>Updates the membership tracking from changes that predate this daemon run, without adding events. Their
+    /// events are already in the history.</summary>
     public void Remember(ValueList<CommittedChange> changes, Status before)
     {
         lock (_gate)
@@ -88,7 +88,7 @@ internal sealed class EventLog
         }
     }
 
-    /// <summary>Adds what only this node has to tell.</summary>
+    /// <summary>Adds an event that is local to this node.</summary>
     public void Add(string kind, string text, DateTimeOffset at)
     {
         lock (_gate)
@@ -104,8 +104,8 @@ internal sealed class EventLog
         }
     }
 
-    /// <summary>Adds what other nodes told of a time when this one was away, where that lies between what is here.
-    /// </summary>
+    /// <summary>Inserts events that peers supplied for a period when this node was offline, if they fall within the
+    /// range held in memory.</summary>
     public void Learn(IEnumerable<EventReply> told)
     {
         lock (_gate)
@@ -170,7 +170,8 @@ internal sealed class EventLog
         _ => OfOperations(committed.Change),
     };
 
-    // Whoever started it: when two copies are stopped, this says where the second one came from.
+    // A probe found the resource running. If two copies are later stopped, this event explains where the second came
+    // from.
     private static bool IsFoundRunning(CibChange.RecordResult result) => result is
     {
         Failure: null,

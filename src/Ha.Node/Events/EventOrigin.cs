@@ -4,10 +4,10 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Events;
 
-/// <summary>Who is behind a change, and why.</summary>
+/// <summary>Extracts the author and the reason from a change.</summary>
 internal static class EventOrigin
 {
-    /// <summary>The person; empty for what nodes do by themselves.</summary>
+    /// <summary>Returns the user who made a change, or an empty string if the cluster made it.</summary>
     public static string WhoOf(CommittedChange committed) => committed.Change switch
     {
         CibChange.SetConfiguration or CibChange.SetMeta or CibChange.SetProperty or CibChange.RequestMove
@@ -17,12 +17,12 @@ internal static class EventOrigin
         _ => "",
     };
 
-    /// <summary>A program is in an epoch. One that was started anew is another one, and reads again of epochs that it
-    /// is not in.</summary>
+    /// <summary>True if this incarnation of the daemon is a member of the epoch. A restarted daemon also replays epochs
+    /// that belonged to its earlier incarnations.</summary>
     public static bool IsIn(CibChange.StartEpoch start, string incarnation) =>
         start.Members.Any(member => member.Incarnation.Split('.')[0] == incarnation);
 
-    /// <summary>The reason that was given; empty for none.</summary>
+    /// <summary>Returns the reason given for a change, or an empty string.</summary>
     public static string ReasonOf(CibChange change) => PlainText.Line(change switch
     {
         CibChange.SetConfiguration set => set.Reason,

@@ -2,21 +2,22 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Events;
 
-/// <summary>When events happened: now, or, for changes that a node reads again when it starts, when they say.</summary>
+/// <summary>Assigns times to events: the current time for a new change, or the change's own timestamp if it is replayed
+/// at startup.</summary>
 internal sealed class EventTimes
 {
-    // A change is told of as soon as it is committed, and dated in whole seconds. A host that is back within moments of
-    // a takeover reads changes again that are hardly older.
+    // A change older than this counts as replayed. The limit cannot be much lower, because timestamps have one-second
+    // resolution, nor higher, because a host that returns right after a failover replays very recent changes.
     private static readonly TimeSpan s_freshness = TimeSpan.FromSeconds(2);
 
-    // While older changes are read again: when the last of them happened that says it.
+    // During a replay, the time of the latest change that had a timestamp; otherwise null.
     private DateTimeOffset? _older;
 
-    /// <summary>The time of a change that is committed, or read again.</summary>
+    /// <summary>Returns the time of a new or replayed change.</summary>
     /// <param name="change">The change.</param>
-    /// <param name="at">The time of day.</param>
-    /// <param name="behind">How far the cluster's clock, by which changes are dated, is behind that: it loses a little
-    /// with each epoch.</param>
+    /// <param name="at">The current wall-clock time.</param>
+    /// <param name="behind">How far the cluster clock, which timestamps changes, lags behind the wall clock. The lag
+    /// grows slightly with each epoch.</param>
     public DateTimeOffset Of(CibChange change, DateTimeOffset at, TimeSpan behind = default)
     {
         if (SecondsOf(change) is { } seconds)
@@ -28,7 +29,7 @@ internal sealed class EventTimes
         return _older ?? at;
     }
 
-    /// <summary>The second that a change names, by the cluster's clock; null where it names none.</summary>
+    /// <summary>Returns a change's timestamp in seconds of cluster time, or null if it has none.</summary>
     public static long? SecondsOf(CibChange change) => change switch
     {
         CibChange.StartEpoch { At: var at } => at,

@@ -7,19 +7,20 @@ using Ha.Node.Hosting;
 
 namespace Ha.Node.Events;
 
-/// <summary>The process that puts a node's history into its database, and ends. What it needs is not in the node's
-/// memory, and it works when nothing else has to.</summary>
+/// <summary>Runs the short-lived child process that writes a node's spooled history to its database. This keeps the
+/// database libraries out of the daemon's memory, and the child runs at low priority.</summary>
 internal static class HistoryProcess
 {
-    /// <summary>Its first argument. It is no command: nobody but a node has use for it.</summary>
+    /// <summary>The first argument of the child process. It is internal to the daemon and not part of the command
+    /// tree.</summary>
     public const string Verb = "keep-history";
 
-    // Before the address of a server and the node's name there; the password comes on the standard input.
+    // Followed by the database server's URL and this node's name in that database. The password is passed on stdin.
     private const string ServerWord = "--server";
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(10);
 
-    /// <summary>Has an order carried out.</summary>
+    /// <summary>Starts the child process for a write request and waits for it to exit.</summary>
     public static KeepResult Run(KeepOrder order, CancellationToken cancel)
     {
         string[] words =
@@ -33,7 +34,7 @@ internal static class HistoryProcess
         {
             using var process = Process.Start(SideProcess.Of(words))!;
             LikeOthers(process.Id);
-            // Everybody on the host sees a program's words.
+            // Pass the password on stdin, because a process's arguments are visible to all users.
             process.StandardInput.Write(order.Password);
             process.StandardInput.Close();
             return Wait(process, cancel);
@@ -44,12 +45,12 @@ internal static class HistoryProcess
         }
     }
 
-    /// <summary>What that process does.</summary>
-    /// <param name="words">Where it is one on a server, --server, its address and the node's name; then the database, the
-    /// file with what is new, and for each stream NAME=LIMIT.</param>
-    /// <param name="input">Has the server's password.</param>
-    /// <param name="output">Gets what is worth telling.</param>
-    /// <param name="error">Gets what went wrong.</param>
+    /// <summary>The entry point of the child process.</summary>
+    /// <param name="words">The arguments: for a database server, --server with its URL and the node's name; then the
+    /// database, the spool file, and NAME=LIMIT for each stream.</param>
+    /// <param name="input">Supplies the server's password.</param>
+    /// <param name="output">Receives informational notes.</param>
+    /// <param name="error">Receives errors.</param>
     public static int CarryOut(string[] words, TextReader input, TextWriter output, TextWriter error)
     {
         var server = words is [ServerWord, var address, var owner, ..] && HistoryServer.Wrong(address) is null
@@ -98,7 +99,8 @@ internal static class HistoryProcess
         }
     }
 
-    /// <summary>The node is spared when memory is short. Its child is not.</summary>
+    /// <summary>Resets a child's oom_score_adj, so that it does not inherit the daemon's protection from the OOM
+    /// killer.</summary>
     public static void LikeOthers(int process)
     {
         try
@@ -107,7 +109,7 @@ internal static class HistoryProcess
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // It has ended already.
+            // The child has already exited.
         }
     }
 

@@ -3,19 +3,20 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Events;
 
-/// <summary>Who came and who went, from one epoch to the next.</summary>
+/// <summary>Derives node join and loss events by comparing the members of consecutive epochs.</summary>
 internal sealed class MemberNews
 {
     private readonly HashSet<string> _left = new(StringComparer.Ordinal);
 
-    // Of the last epoch, sorted: every node tells it in the same order. Null before the first one that is heard of.
+    // The members of the last epoch, sorted so that all nodes produce events in the same order. Null until an epoch is
+    // known.
     private List<string>? _members;
 
-    // The place in the log of the last change that was heard of.
+    // The log index of the last processed change.
     private long _index = -1;
 
-    /// <summary>Changes come. Where they do not follow the last ones, the members are found in the state before them.
-    /// </summary>
+    /// <summary>Prepares for a batch of changes. If there is a gap since the previous batch, the members are rebuilt
+    /// from the status before the changes.</summary>
     public void Begin(Status before, ValueList<CommittedChange> changes)
     {
         if (changes.IsEmpty)
@@ -25,14 +26,14 @@ internal sealed class MemberNews
 
         if (changes[0].Index != _index + 1)
         {
-            // A host whose program has ended is a member of the engine, and of no epoch. One that joins looks the
-            // same for the moment until it has reported.
+            // A host whose daemon has exited is still an engine member but is in no epoch. A joining host looks the
+            // same until it has reported to the coordinator.
             var hosts = before.Nodes.Where(node => node.IsMember == true).ToList();
             var isSettled = hosts.Any(node => node.IsProcessUp == true);
             var members = hosts.Where(node => !isSettled || node.Join != "pending").ToList();
             _members = hosts.Count == 0 ? null : [.. members.Select(node => node.Name).Order(StringComparer.Ordinal)];
 
-            // They left in order, and no epoch without them has begun.
+            // These nodes have shut down cleanly, but no epoch without them has started yet.
             _left.Clear();
             _left.UnionWith(members.Where(node => node.Expected == "down").Select(node => node.Name));
         }
@@ -40,7 +41,7 @@ internal sealed class MemberNews
         _index = changes[changes.Count - 1].Index;
     }
 
-    /// <summary>What a change means for the members: each node with a sentence.</summary>
+    /// <summary>Returns the membership events of a change, each as a node and a description.</summary>
     public IReadOnlyList<(string Node, string Text)> Of(CibChange change)
     {
         if (change is CibChange.LeaveNode leave)

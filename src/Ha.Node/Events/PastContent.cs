@@ -2,10 +2,9 @@ using System.IO.Compression;
 
 namespace Ha.Node.Events;
 
-/// <summary>States and changes as the history keeps them: pressed, since they repeat themselves a lot.</summary>
+/// <summary>Brotli compression for the CIB snapshots and changes in the history, which are highly repetitive.</summary>
 internal static class PastContent
 {
-    /// <summary>Presses.</summary>
     public static byte[] Pack(byte[] content)
     {
         using var bytes = new MemoryStream();
@@ -17,8 +16,8 @@ internal static class PastContent
         return bytes.ToArray();
     }
 
-    /// <summary>The other way.</summary>
-    /// <exception cref="InvalidDataException">It is damaged.</exception>
+    /// <summary>Decompresses stored content.</summary>
+    /// <exception cref="InvalidDataException">The data is corrupt.</exception>
     public static byte[] Unpack(byte[] packed)
     {
         using var content = new MemoryStream();

@@ -4,13 +4,13 @@ using Ha.History;
 
 namespace Ha.Node.Events;
 
-/// <summary>Events as the interface tells them, and as the history keeps them.</summary>
+/// <summary>Converts events between their API form and the form stored in the history.</summary>
 internal static class PastEvents
 {
-    /// <summary>Longest text that is kept of an event: the rest is what an agent printed.</summary>
+    /// <summary>The maximum length of a stored event text. Longer texts consist mostly of agent output.</summary>
     public const int MaxTextLength = 2000;
 
-    /// <summary>The event as it is kept.</summary>
+    /// <summary>Converts an event to its stored form, truncating long texts.</summary>
     public static PastEvent Of(EventReply told) => new()
     {
         Number = told.Number,
@@ -26,7 +26,7 @@ internal static class PastEvents
         Why = Cut(told.Why),
     };
 
-    /// <summary>The event as it is told.</summary>
+    /// <summary>Converts a stored event to its API form.</summary>
     public static EventReply Of(PastEvent kept) => new()
     {
         Number = kept.Number,
@@ -41,7 +41,7 @@ internal static class PastEvents
         Why = kept.Why,
     };
 
-    // No letter is cut in two.
+    // Avoids splitting a surrogate pair.
     private static string Cut(string text) => text.Length <= MaxTextLength
         ? text
         : $"{text[..(char.IsHighSurrogate(text[MaxTextLength - 1]) ? MaxTextLength - 1 : MaxTextLength)]}...";

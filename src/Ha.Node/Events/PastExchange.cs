@@ -4,18 +4,19 @@ using Ha.History;
 
 namespace Ha.Node.Events;
 
-/// <summary>What is missing in a node's history, and who may know it.</summary>
+/// <summary>Finds the gaps in a node's history and the peers that may be able to fill them.</summary>
 internal static class PastExchange
 {
-    /// <summary>Changes that no step tells of: the node was away, or could not write for long.</summary>
-    /// <param name="last">The last number that was kept.</param>
-    /// <param name="steps">New steps.</param>
+    /// <summary>Returns the ranges of changes and events that are missing because the node was offline or could not
+    /// write for a long time.</summary>
+    /// <param name="last">The number of the last stored step.</param>
+    /// <param name="steps">The new steps.</param>
     public static IEnumerable<HistoryGap> OfSteps(long last, IReadOnlyList<HistoryItem> steps)
     {
         var known = last / 2;
         foreach (var step in steps.OfType<PastStep>())
         {
-            // A whole state stands after its change, which may be missing, too.
+            // A snapshot follows the change with the same log index, and that change may be missing too.
             var next = (step.Number / 2) + (step.IsWhole ? 1 : 0);
             if (next > known + 1)
             {
@@ -28,10 +29,10 @@ internal static class PastExchange
         }
     }
 
-    /// <summary>Configurations that were made while the node was away: of the last of them it has the text, and does
-    /// not know who made it.</summary>
-    /// <param name="last">The last number that was kept.</param>
-    /// <param name="revisions">New ones.</param>
+    /// <summary>Returns the ranges of revisions that were applied while the node was offline. The latest of them is
+    /// included, because the node has its content but not its author.</summary>
+    /// <param name="last">The number of the last stored revision.</param>
+    /// <param name="revisions">The new revisions.</param>
     public static IEnumerable<HistoryGap> OfRevisions(long last, IReadOnlyList<HistoryItem> revisions)
     {
         foreach (var revision in revisions.OfType<PastRevision>())
@@ -47,8 +48,8 @@ internal static class PastExchange
         }
     }
 
-    /// <summary>The other nodes. None is there for this while one of the first release is: it knows no letters.
-    /// </summary>
+    /// <summary>Returns the other nodes and which of them are available. None counts as available while any member runs
+    /// the first release, which does not support direct messages.</summary>
     public static HistoryPeers PeersOf(ReplicaView view)
     {
         var all = view.Cib.Configuration.Nodes.Select(node => node.Name).Where(name => name != view.Self).ToList();

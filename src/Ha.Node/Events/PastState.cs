@@ -5,14 +5,14 @@ using Ha.Node.Api;
 
 namespace Ha.Node.Events;
 
-/// <summary>The cluster's state at a moment of the past.</summary>
-/// <param name="Cib">The state; null where nobody here knows it.</param>
-/// <param name="Trouble">Why not; empty where it is known.</param>
+/// <summary>The CIB at a past time, rebuilt from the history.</summary>
+/// <param name="Cib">The CIB; null if this node cannot rebuild it.</param>
+/// <param name="Trouble">The reason if it cannot; otherwise empty.</param>
 internal sealed record PastState(Cib? Cib, string Trouble)
 {
-    /// <summary>Finds it in a node's history: the last whole state before the moment, and the changes since.</summary>
-    /// <remarks>The order of the changes counts, not the date of each: a host that was away reads several at once, and
-    /// not all say when they were made.</remarks>
+    /// <summary>Rebuilds the CIB from the last snapshot before the given time and the changes after it.</summary>
+    /// <remarks>Changes are selected by log order, not by their individual timestamps: a node that was offline receives
+    /// many at once, and not every change has a timestamp.</remarks>
     public static async Task<PastState> At(INodeGateway node, DateTimeOffset moment, CancellationToken cancel)
     {
         var found = await node.Past(
@@ -48,7 +48,7 @@ internal sealed record PastState(Cib? Cib, string Trouble)
         var player = new StepPlayer();
         player.Play(whole);
 
-        // A missing change ends it: what follows rests on it.
+        // Stop at a gap, because each change depends on the previous one.
         foreach (var step in changes.TakeWhile(player.IsNext))
         {
             player.Play(step);

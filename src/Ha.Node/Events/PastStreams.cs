@@ -4,29 +4,30 @@ using Ha.Node.Settings;
 
 namespace Ha.Node.Events;
 
-/// <summary>What a node's history holds.</summary>
+/// <summary>The streams that make up a node's history.</summary>
 internal static class PastStreams
 {
-    /// <summary>What happened.</summary>
+    /// <summary>The stream of events shown by <c>ha events</c>.</summary>
     public const string Events = "events";
 
-    /// <summary>The configurations.</summary>
+    /// <summary>The stream of configuration revisions.</summary>
     public const string Revisions = "revisions";
 
-    /// <summary>How the state came about.</summary>
+    /// <summary>The stream of committed changes and periodic CIB snapshots, from which past states are
+    /// rebuilt.</summary>
     public const string Steps = "steps";
 
-    /// <summary>How many configurations are kept.</summary>
+    /// <summary>The number of configuration revisions retained.</summary>
     public const int MaxRevisions = 200;
 
-    /// <summary>How many steps of the state are kept: some 10 MB.</summary>
+    /// <summary>The number of changes and snapshots retained (about 10 MB).</summary>
     private const int MaxSteps = 20_000;
 
-    /// <summary>All of it, and where it comes from.</summary>
+    /// <summary>Returns the definitions of all streams, each connected to its in-memory source.</summary>
     public static IReadOnlyList<HistoryStream> Of(
         EventLog events, RevisionLog revisions, StepLog steps, NodeSettings settings, Func<ReplicaView> view)
     {
-        // Whoever is in an epoch has every change that was ever committed: no event can come from a later one.
+        // A node in an active epoch has all committed changes, so no valid event can have a higher number.
         long Newest() => view() is { IsActive: true } active
             ? ((active.CommitIndex + 1) * EventLog.NumbersOfChange) - 1
             : long.MaxValue;

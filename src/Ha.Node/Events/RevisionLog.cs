@@ -5,20 +5,20 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Events;
 
-/// <summary>The configurations that the cluster had lately, until the history has them.</summary>
+/// <summary>Buffers recent configuration revisions in memory until they are written to the history.</summary>
 internal sealed class RevisionLog
 {
-    /// <summary>How many are kept in memory.</summary>
     private const int Limit = 20;
 
     private readonly Lock _gate = new();
     private readonly Queue<(PastRevision Revision, CibChange.SetConfiguration Content)> _revisions = new();
     private long _last;
 
-    /// <summary>Adds what committed changes made current. Quick: the configurations are written out later.</summary>
-    /// <param name="view">The state after them.</param>
+    /// <summary>Records the revisions created by committed changes. Encoding is deferred, so this call is
+    /// fast.</summary>
+    /// <param name="view">The state after the changes.</param>
     /// <param name="changes">The changes.</param>
-    /// <param name="at">The time of day.</param>
+    /// <param name="at">The current wall-clock time.</param>
     public void Add(ReplicaView view, ValueList<CommittedChange> changes, DateTimeOffset at)
     {
         var made = changes.Where(one => one is { Refusal.Length: 0, Change: CibChange.SetConfiguration }).ToList();
@@ -40,7 +40,8 @@ internal sealed class RevisionLog
                     content);
             }
 
-            // Made while this node was away, or before it kept any.
+            // The current revision was applied while this node was offline or before it recorded revisions, so its
+            // author is unknown.
             if (view.IsActive && view.Cib.Revision > _last)
             {
                 Add(
@@ -50,7 +51,7 @@ internal sealed class RevisionLog
         }
     }
 
-    /// <summary>Those with a higher number, oldest first.</summary>
+    /// <summary>Returns the revisions above the given number, oldest first.</summary>
     public IReadOnlyList<PastRevision> After(long number)
     {
         List<(PastRevision Revision, CibChange.SetConfiguration Content)> found;
@@ -62,7 +63,7 @@ internal sealed class RevisionLog
         return [.. found.Select(one => one.Revision with { Content = Pack(one.Content) })];
     }
 
-    /// <summary>Adds to what the history answered what it does not have yet.</summary>
+    /// <summary>Extends a history query's result with the revisions that have not been written yet.</summary>
     public HistoryAnswer With(HistoryAnswer kept, HistoryQuery query)
     {
         var last = kept.Items.Count > 0 ? kept.Items[^1].Number : 0;
@@ -70,15 +71,16 @@ internal sealed class RevisionLog
         return kept with { Items = [.. kept.Items.Concat(latest).TakeLast(query.Max)] };
     }
 
-    /// <summary>The configuration that is in a revision.</summary>
-    /// <returns>Null where a later version of this program wrote it.</returns>
+    /// <summary>Decodes the configuration stored in a revision.</summary>
+    /// <returns>Null if it cannot be decoded, as when a newer version of ha wrote it.</returns>
     public static CibChange.SetConfiguration? Unpack(PastRevision revision)
     {
         return CibCodec.TryDecode(PastContent.Unpack(revision.Content), out CibChange? change, out _)
             ? change as CibChange.SetConfiguration : null;
     }
 
-    // A request begins with its program's number; a node reports that, and after a dot how often it began anew.
+    // A request ID starts with the daemon's incarnation ID. A node reports the same ID, followed by a dot and a restart
+    // counter.
     private static string NodeOf(string requestId, Status status) => status.Nodes.FirstOrDefault(node =>
         node.Incarnation.Length > 0 && node.Incarnation.Split('.')[0] == requestId.Split('-')[0])?.Name ?? "";
 

@@ -4,14 +4,14 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Events;
 
-/// <summary>How the cluster's state came about, change by change, until the history has it: so that every moment of the
-/// past can be explained as the present is.</summary>
+/// <summary>Buffers committed changes and periodic CIB snapshots until they are written to the history. They allow any
+/// past state to be rebuilt and explained.</summary>
 internal sealed class StepLog
 {
-    /// <summary>How many changes are made again at most to reach a moment.</summary>
+    /// <summary>The snapshot interval, which bounds the number of changes replayed to reach a past state.</summary>
     private const int ChangesBetweenStates = 250;
 
-    // Where nobody fetches them, a whole state takes the place of so many.
+    // If the history does not drain the buffer and it exceeds this size, it is replaced by a snapshot.
     private const int Limit = 4000;
 
     private readonly Lock _gate = new();
@@ -20,17 +20,17 @@ internal sealed class StepLog
     private long _last = -1;
     private int _sinceWhole;
 
-    /// <summary>Adds what was committed. Quick: it is written out later.</summary>
+    /// <summary>Buffers committed changes. Encoding is deferred, so this call is fast.</summary>
     /// <param name="view">The state after the changes.</param>
-    /// <param name="changes">The changes, one after the other.</param>
-    /// <param name="at">The time of day.</param>
-    /// <param name="behind">How far the cluster's clock is behind it.</param>
+    /// <param name="changes">The changes, in log order.</param>
+    /// <param name="at">The current wall-clock time.</param>
+    /// <param name="behind">How far the cluster clock lags behind the wall clock.</param>
     public void Add(
         ReplicaView view, ValueList<CommittedChange> changes, DateTimeOffset at, TimeSpan behind = default)
     {
         lock (_gate)
         {
-            // Another log, or a part of it that this node never saw.
+            // A gap means that the log was replaced, or that this node skipped part of it.
             var isGap = changes.IsEmpty ? view.CommitIndex != _last : changes[0].Index != _last + 1;
             if (_steps.Count + changes.Count > Limit)
             {
@@ -54,7 +54,8 @@ internal sealed class StepLog
         }
     }
 
-    /// <summary>Those with a higher number, oldest first. Whoever asks has the others.</summary>
+    /// <summary>Returns the steps above the given number, oldest first, and drops the older ones, which the caller has
+    /// already stored.</summary>
     public IReadOnlyList<PastStep> After(long number)
     {
         List<Step> found;
@@ -81,6 +82,6 @@ internal sealed class StepLog
         ];
     }
 
-    // A change has twice the number of its place in the log, and a whole state one more than the change before it.
+    // A change is numbered 2 * its log index, and a snapshot taken after it 2 * index + 1.
     private sealed record Step(long Number, DateTimeOffset At, CibChange? Change, Cib? Whole);
 }

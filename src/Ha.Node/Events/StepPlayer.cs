@@ -5,23 +5,22 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Events;
 
-/// <summary>Goes through the steps of a history, from a whole state on.</summary>
+/// <summary>Rebuilds the CIB by replaying the history's changes on top of a snapshot.</summary>
 internal sealed class StepPlayer
 {
     private long _next;
 
-    /// <summary>The state after the last step that counted; null before the first whole one.</summary>
+    /// <summary>The CIB after the last applied step; null before the first snapshot.</summary>
     public Cib? Cib { get; private set; }
 
-    /// <summary>Why a step could not be read; empty while all could.</summary>
+    /// <summary>The error if a step could not be decoded; otherwise empty.</summary>
     public string Trouble { get; private set; } = "";
 
-    /// <summary>It comes right after the last one: each rests on the one before.</summary>
+    /// <summary>True if the step is the change that directly follows the last applied step.</summary>
     public bool IsNext(PastStep step) => Cib is not null && !step.IsWhole && step.Number == _next;
 
-    /// <summary>Takes the next step: a whole state, wherever it stands, or a change that comes right after the last
-    /// one.</summary>
-    /// <returns>The change, as it was committed; null for any other step.</returns>
+    /// <summary>Applies a step: any snapshot, or a change that directly follows the last applied step.</summary>
+    /// <returns>The applied change; null for a snapshot or a step that was skipped.</returns>
     public CommittedChange? Play(PastStep step)
     {
         try

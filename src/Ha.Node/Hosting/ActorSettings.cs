@@ -4,11 +4,12 @@ using Ha.Node.Settings;
 
 namespace Ha.Node.Hosting;
 
-/// <summary>How the actor system of a node is configured: what the node rests on, then what its file says, then our
-/// defaults, then Akka's.</summary>
+/// <summary>Configures the node's Akka actor system. In order of precedence: the settings that the daemon depends on,
+/// the akka section of node.conf, ha's defaults, Akka's defaults.</summary>
 internal static class ActorSettings
 {
-    // All threads are the runtime's own: a few, and none that waits for work.
+    // Settings that cannot be overridden. With them, Akka uses only the .NET thread pool and keeps no idle threads of
+    // its own.
     private const string Fixed =
         """
         akka {
@@ -30,7 +31,7 @@ internal static class ActorSettings
         }
         """;
 
-    // A message that nobody takes may hold a secret: its content stays out of the log.
+    // Dead-letter logging is off, because an undelivered message may contain a secret.
     private const string Defaults =
         """
         akka {

@@ -3,19 +3,21 @@ using Ha.Resources.Agents.Vip;
 
 namespace Ha.Node.Hosting;
 
-/// <summary>Who has connections with an address that moves: each node tells the others, so that the next one that has
-/// the address can make clients of a lost host come back at once.</summary>
+/// <summary>Shares the TCP connections on this node's virtual IPs with the other nodes. After a failover, the new owner
+/// of an address sends tickle ACKs, so that the failed host's clients reconnect immediately.</summary>
 internal sealed class ClientBook : IDisposable
 {
-    /// <summary>More are in no letter: those that nobody nudges find out by themselves.</summary>
+    /// <summary>The maximum number of connections in a message. Other clients get no tickle ACK and detect the failover
+    /// on their own.</summary>
     public const int MostConnections = 1000;
 
-    // All letters together: they share the wire with what the cluster decides.
+    // The bandwidth limit across all peers, because these messages share the network with the replicated log.
     private const int BytesPerSecond = 16 * 1024;
 
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
 
-    // Some clients hear of the new host a moment later.
+    // The times at which tickle ACKs are sent. They are repeated because some clients learn the new host's MAC address
+    // late.
     private static readonly int[] s_nudgesMs = [0, 50, 600, 1500];
 
     private readonly Func<IReadOnlyCollection<IPAddress>, IEnumerable<ClientConnection>> _look;
@@ -33,13 +35,13 @@ internal sealed class ClientBook : IDisposable
     private IReadOnlyCollection<IPAddress> _held = [];
     private long _quietUntil;
 
-    /// <summary>Begins.</summary>
-    /// <param name="look">Gives the connections with some addresses of this host.</param>
-    /// <param name="peers">The other nodes that are there.</param>
-    /// <param name="post">Sends a letter to a node, which may get lost.</param>
-    /// <param name="nudge">Makes a client find out.</param>
+    /// <summary>Starts polling the local connections.</summary>
+    /// <param name="look">Lists the TCP connections on the given local addresses.</param>
+    /// <param name="peers">Returns the other online nodes.</param>
+    /// <param name="post">Sends a best-effort direct message to a node.</param>
+    /// <param name="nudge">Sends a tickle ACK for a connection.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="log">What people may want to know.</param>
+    /// <param name="log">Logs informational messages.</param>
     public ClientBook(
         Func<IReadOnlyCollection<IPAddress>, IEnumerable<ClientConnection>> look, Func<IReadOnlyList<string>> peers,
         Action<string, byte[]> post, Action<ClientConnection> nudge, TimeProvider time, Action<string> log)
@@ -48,7 +50,7 @@ internal sealed class ClientBook : IDisposable
         _timer = time.CreateTimer(_ => LookAndRest(), null, s_interval, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>The connections of this host, as its kernel has them.</summary>
+    /// <summary>Reads this host's TCP connections on the given addresses from /proc/net.</summary>
     public static IEnumerable<ClientConnection> OfHost(IReadOnlyCollection<IPAddress> addresses)
     {
         try
@@ -62,10 +64,10 @@ internal sealed class ClientBook : IDisposable
         }
     }
 
-    /// <summary>The addresses that resources of this host have now.</summary>
+    /// <summary>Sets the virtual IPs that are currently active on this host.</summary>
     public void Holds(IReadOnlyCollection<IPAddress> addresses) => Volatile.Write(ref _held, addresses);
 
-    /// <summary>An address has come to this host: whoever talked to it elsewhere is told.</summary>
+    /// <summary>Sends tickle ACKs to the previous owner's clients after an address has moved to this host.</summary>
     public void Came(IPAddress address)
     {
         IReadOnlyList<ClientConnection>? clients;
@@ -81,8 +83,8 @@ internal sealed class ClientBook : IDisposable
         }
     }
 
-    /// <summary>A letter came.</summary>
-    /// <returns>False when it is about something else.</returns>
+    /// <summary>Stores a peer's connection list.</summary>
+    /// <returns>False if the message is of another type.</returns>
     public bool Heard(ReadOnlyMemory<byte> letter)
     {
         if (ClientLetter.Decode(letter.Span) is not { } found)
@@ -109,7 +111,7 @@ internal sealed class ClientBook : IDisposable
         _end.Dispose();
     }
 
-    // A host with very many connections is looked at less often: a hundredth of a core is enough.
+    // Polls less often if a poll is slow, as with very many connections, to use at most about 1% of a CPU.
     private void LookAndRest()
     {
         var began = _time.GetTimestamp();
@@ -118,7 +120,7 @@ internal sealed class ClientBook : IDisposable
         _timer.Change(rest > s_interval ? rest : s_interval, Timeout.InfiniteTimeSpan);
     }
 
-    // Only what is there for a while is worth a word: who asks once for each page comes again by himself.
+    // Reports only connections seen in two consecutive polls. Clients with short-lived connections reconnect anyway.
     private void Look()
     {
         var held = Volatile.Read(ref _held);
@@ -165,7 +167,7 @@ internal sealed class ClientBook : IDisposable
         }
         catch (OperationCanceledException)
         {
-            // The program ends.
+            // The daemon is shutting down.
         }
     }
 }

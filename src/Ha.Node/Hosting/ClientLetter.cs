@@ -4,14 +4,15 @@ using Ha.Resources.Agents.Vip;
 
 namespace Ha.Node.Hosting;
 
-/// <summary>The connections with some addresses, as nodes write them to each other: a mark, and for each address its
-/// length, its bytes, the number of its clients, and of each the server's port, its own, and its address. Who does not
-/// know the mark leaves the letter unread.</summary>
+/// <summary>The wire format of a connection list: a magic prefix, then for each address its length, its bytes and its
+/// number of connections, then for each connection the server port, client port and client address. A node that does
+/// not recognize the prefix ignores the message.</summary>
 internal static class ClientLetter
 {
     private static ReadOnlySpan<byte> Mark => "\0clients"u8;
 
-    /// <summary>The letter; an address without clients is in it, too.</summary>
+    /// <summary>Encodes a connection list. Addresses without connections are included, so that receivers clear their
+    /// old entries.</summary>
     public static byte[] Encode(IReadOnlyCollection<IPAddress> addresses, IReadOnlyCollection<ClientConnection> all)
     {
         using var bytes = new MemoryStream();
@@ -34,8 +35,8 @@ internal static class ClientLetter
         return bytes.ToArray();
     }
 
-    /// <summary>Reads a letter.</summary>
-    /// <returns>By address its clients; null for any other letter.</returns>
+    /// <summary>Decodes a connection list.</summary>
+    /// <returns>The connections by address; null if the message is malformed or of another type.</returns>
     public static IReadOnlyDictionary<IPAddress, IReadOnlyList<ClientConnection>>? Decode(ReadOnlySpan<byte> letter)
     {
         if (!letter.StartsWith(Mark))

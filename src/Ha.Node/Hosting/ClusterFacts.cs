@@ -5,7 +5,8 @@ using Ha.Resources.Agents;
 
 namespace Ha.Node.Hosting;
 
-/// <summary>What agents in this program see of the cluster: the committed state, and changes through the log.</summary>
+/// <summary>The built-in agents' access to the cluster: reads come from the committed state, and writes go through the
+/// replicated log.</summary>
 internal sealed class ClusterFacts(INodeGateway node) : IClusterFacts
 {
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(10);

@@ -6,20 +6,23 @@ using Ha.Resources.Linux.Cgroups;
 
 namespace Ha.Node.Hosting;
 
-/// <summary>Gets this host's control groups ready while others still stop what is to start here, or are being fenced.
-/// For that the node plans by itself, once in a transition; nothing is carried out of that plan.</summary>
+/// <summary>Creates the cgroups for resources that are about to start on this host, while they are still being stopped
+/// elsewhere or their node is being fenced. To predict the starts, this node runs the scheduler once for each
+/// transition; that plan is never executed.</summary>
 internal sealed class ComingStarts(ResourceGroups groups, Func<ReplicaView> view, Func<long> now)
 {
-    // Resources times nodes. A larger plan takes longer than what it would save.
+    // The limit on resources times nodes. Above it, scheduling takes longer than the prefetch saves.
     private const int LargestPlan = 2000;
 
-    // Where nothing is committed for so long, all wait for an agent: then this takes no step's time.
+    // If nothing has been committed for this long, the transition is waiting for an agent, so scheduling does not delay
+    // it.
     private static readonly TimeSpan s_lull = TimeSpan.FromMilliseconds(25);
 
     private string _plannedFor = "";
     private bool _isPlanning;
 
-    /// <summary>Resources whose agent is a program, and which the plan brings to a node from elsewhere.</summary>
+    /// <summary>Returns the OCF and LSB resources that the plan starts on a node without first stopping them
+    /// there.</summary>
     public static IEnumerable<string> Of(Plan plan, string node)
     {
         var here = plan.Graph.Actions
@@ -28,7 +31,7 @@ internal sealed class ComingStarts(ResourceGroups groups, Func<ReplicaView> view
         return here["start"].Except(here["stop"], StringComparer.Ordinal);
     }
 
-    /// <summary>Changes were committed. Returns at once.</summary>
+    /// <summary>Starts a prefetch if the committed changes begin a new transition or fencing. Does not block.</summary>
     public void Hear(ValueList<CommittedChange> changes)
     {
         foreach (var change in changes.Select(one => one.Change).Where(CoordinatorMachine.LeadsToOperations))

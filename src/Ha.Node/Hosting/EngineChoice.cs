@@ -5,14 +5,12 @@ using Ha.Node.Settings;
 
 namespace Ha.Node.Hosting;
 
-/// <summary>Which engine carries this node.</summary>
+/// <summary>Selects the cluster engine for this node: embedded or corosync.</summary>
 internal static class EngineChoice
 {
     private const string Group = "ha";
 
-    /// <summary>The link to it.</summary>
-    /// <param name="settings">What is set for this node.</param>
-    /// <param name="say">Writes to the log.</param>
+    /// <summary>Creates the link to the configured engine.</summary>
     public static IClusterLink LinkOf(NodeSettings settings, Action<LogLevel, string> say) => settings.IsEmbedded
         ? new EmbeddedLink(settings.Name, EngineFiles.Of(settings))
         {

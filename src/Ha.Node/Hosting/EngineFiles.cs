@@ -6,10 +6,10 @@ using Ha.Node.Settings;
 
 namespace Ha.Node.Hosting;
 
-/// <summary>The files of the embedded engine on this host.</summary>
-/// <param name="nodes">Path of the list of nodes.</param>
-/// <param name="key">Path of the cluster's key.</param>
-/// <param name="invitations">Who may join.</param>
+/// <summary>The embedded engine's files on this host.</summary>
+/// <param name="nodes">The path of the node list.</param>
+/// <param name="key">The path of the cluster key.</param>
+/// <param name="invitations">The pending join invitations.</param>
 internal sealed class EngineFiles(string nodes, string key, Invitations invitations) : IEngineFiles
 {
     private const string NoCluster =
@@ -79,11 +79,10 @@ internal sealed class EngineFiles(string nodes, string key, Invitations invitati
     /// <inheritdoc/>
     public void Accepted(byte[] publicKey) => invitations.Accepted(publicKey);
 
-    /// <summary>The files that these settings name.</summary>
     public static EngineFiles Of(NodeSettings settings) =>
         new(settings.NodesFile, settings.KeyFile, InvitationsOf(settings));
 
-    /// <summary>The invitations of this host.</summary>
+    /// <summary>Returns the invitation store in the node's state directory.</summary>
     public static Invitations InvitationsOf(NodeSettings settings) =>
         new(Path.Combine(settings.StateFolder, "invitations"));
 }

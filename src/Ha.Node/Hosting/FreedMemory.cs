@@ -2,14 +2,14 @@ using System.Runtime.InteropServices;
 
 namespace Ha.Node.Hosting;
 
-/// <summary>Gives back to the host what native code has freed: compiler, encryption and databases need most of theirs
-/// while the node starts, and the C library would keep some 10 MB of it for them.</summary>
+/// <summary>Returns freed native memory to the operating system with malloc_trim. The JIT compiler, TLS and database
+/// libraries allocate mostly during startup, and glibc would otherwise retain about 10 MB of that.</summary>
 internal static partial class FreedMemory
 {
     private static readonly TimeSpan s_afterStart = TimeSpan.FromSeconds(45);
     private static readonly TimeSpan s_interval = TimeSpan.FromMinutes(10);
 
-    /// <summary>Does so from now on, until the timer is ended.</summary>
+    /// <summary>Starts trimming periodically, until the returned timer is disposed.</summary>
     public static ITimer GiveBack(TimeProvider time) => time.CreateTimer(_ => Trim(), null, s_afterStart, s_interval);
 
     private static void Trim()
@@ -20,7 +20,7 @@ internal static partial class FreedMemory
         }
         catch (EntryPointNotFoundException)
         {
-            // Another C library than GNU's.
+            // malloc_trim exists only in glibc.
         }
     }
 

@@ -6,12 +6,13 @@ using Ha.Resources.Watchdog;
 
 namespace Ha.Node.Hosting;
 
-/// <summary>The watchdog of a real host.</summary>
+/// <summary>Opens and validates the watchdog device of a real (not simulated) host.</summary>
 internal static class HostWatchdog
 {
-    /// <summary>Why the cluster could not count on this host's watchdog, though its file asks for it.</summary>
-    /// <param name="configuration">The cluster file.</param>
-    /// <param name="defaults">Settings of a host without a node.conf.</param>
+    /// <summary>Returns warnings if the configuration relies on watchdog fencing but this host has no watchdog or
+    /// cannot reset in time.</summary>
+    /// <param name="configuration">The cluster configuration.</param>
+    /// <param name="defaults">The settings to use if there is no node.conf.</param>
     public static IReadOnlyList<Diagnostic> Missing(Configuration configuration, NodeSettings defaults)
     {
         var diagnostics = new DiagnosticList();
@@ -43,12 +44,12 @@ internal static class HostWatchdog
         return diagnostics.Items;
     }
 
-    /// <summary>The one that node.conf names; null for none.</summary>
-    /// <param name="settings">Of the node.</param>
-    /// <param name="boot">Names this boot.</param>
-    /// <param name="runsSomething">Whether something of the cluster's may run here.</param>
-    /// <exception cref="IOException">There is none, or somebody else has it.</exception>
-    /// <exception cref="UnauthorizedAccessException">The program may not.</exception>
+    /// <summary>Opens the watchdog configured in node.conf. Returns null if none is configured.</summary>
+    /// <param name="settings">The node's settings.</param>
+    /// <param name="boot">The ID of the current boot.</param>
+    /// <param name="runsSomething">Returns true if any cluster resource may be active on this node.</param>
+    /// <exception cref="IOException">The device does not exist or is in use by another process.</exception>
+    /// <exception cref="UnauthorizedAccessException">The daemon lacks permission to open the device.</exception>
     public static NodeWatchdog? Of(NodeSettings settings, string boot, Func<Cib, bool> runsSomething)
     {
         if (settings.Watchdog is not { } device)

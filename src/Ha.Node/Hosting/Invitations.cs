@@ -7,18 +7,18 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Hosting;
 
-/// <summary>Who was invited on this host to join the cluster: a small file for each, named by the guest's public key,
-/// with the second until which it is good.</summary>
-/// <param name="folder">Where they are.</param>
+/// <summary>The join invitations issued on this host. Each is a small file, named by the hash of the invitee's public
+/// key, that contains its expiry time.</summary>
+/// <param name="folder">The directory of the files.</param>
 internal sealed class Invitations(string folder)
 {
-    /// <summary>How long a token is good.</summary>
+    /// <summary>How long a join token is valid.</summary>
     public static readonly TimeSpan Life = TimeSpan.FromHours(1);
 
     private static long Now => TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
 
-    /// <summary>Makes a token with which a host joins as this node.</summary>
-    /// <returns>The token, or why there is none.</returns>
+    /// <summary>Creates a token with which a host can join as the given node.</summary>
+    /// <returns>The token, or an error.</returns>
     public (JoinToken? Token, string Error) Invite(NodeList list, EngineNode guest, EngineNode here, ClusterKey key)
     {
         var secret = ClusterKey.Draw();
@@ -40,7 +40,7 @@ internal sealed class Invitations(string folder)
             here.Addresses.Select(address => new System.Net.IPEndPoint(address, list.Port)).ToValueList()), "");
     }
 
-    /// <summary>Whoever shows this public key was invited, and not too long ago.</summary>
+    /// <summary>True if there is an unexpired invitation for this public key.</summary>
     public bool IsInvited(byte[] publicKey)
     {
         try
@@ -53,7 +53,7 @@ internal sealed class Invitations(string folder)
         }
     }
 
-    /// <summary>The invitation was good once.</summary>
+    /// <summary>Deletes an invitation after use, so that it works only once.</summary>
     public void Accepted(byte[] publicKey) => File.Delete(PathOf(publicKey));
 
     private static long Until(string path) =>

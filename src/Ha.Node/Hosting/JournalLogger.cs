@@ -3,19 +3,19 @@ using Ha.Resources.Linux;
 
 namespace Ha.Node.Hosting;
 
-/// <summary>Named in the configuration: writes what actors and Akka itself tell to the journal, in the turn of whoever
-/// tells it, so that the last words of a program that ends are there.</summary>
+/// <summary>The Akka logger, referenced by name in <see cref="ActorSettings"/>. It writes to the journal synchronously
+/// on the caller's thread, so the last messages before an exit are not lost.</summary>
 internal sealed class JournalLogger(ConsoleLog log) : MinimalLogger
 {
     private const string Actors = "/user/";
 
-    /// <summary>As Akka makes it: the level is in the configuration.</summary>
+    /// <summary>The constructor that Akka calls. Akka filters by the configured log level.</summary>
     public JournalLogger()
         : this(new ConsoleLog(LogLevel.DebugLevel))
     {
     }
 
-    /// <summary>An actor is called by its path below the host's name.</summary>
+    /// <summary>Shortens a log source to the actor's path below /user/.</summary>
     public static string NameOf(string source) => source.IndexOf(Actors, StringComparison.Ordinal) is >= 0 and var at
         ? Uri.UnescapeDataString(source[(at + Actors.Length)..])
         : source;
@@ -26,7 +26,7 @@ internal sealed class JournalLogger(ConsoleLog log) : MinimalLogger
     /// <inheritdoc/>
     protected override void Log(object message)
     {
-        // What Akka tells of itself, and is no trouble, is nothing to people.
+        // Drop Akka's own informational messages, which are of no use to administrators.
         if (message is LogEvent line && !(line is Info && IsOfAkka(line.LogSource)))
         {
             log.Write(
@@ -35,9 +35,9 @@ internal sealed class JournalLogger(ConsoleLog log) : MinimalLogger
     }
 }
 
-/// <summary>Lines whose level is known when they come.</summary>
+/// <summary>Logging with a level that is chosen at run time.</summary>
 internal static class LogLines
 {
-    /// <summary>Writes one line, as it is.</summary>
+    /// <summary>Logs a message verbatim, without treating it as a format string.</summary>
     public static void Write(this ILoggingAdapter log, LogLevel level, string text) => log.Log(level, null, text);
 }

@@ -32,19 +32,20 @@ using Ha.Resources.Watchdog;
 
 namespace Ha.Node.Hosting;
 
-/// <summary>Gives a node's actors real hands, and the rest of the program its view of them. How they are wired says
-/// <see cref="NodeActor"/>.</summary>
+/// <summary>The daemon's composition root. It connects the actors to the real log store, cluster engine, agents and
+/// watchdog, and exposes their state to the API, alerts, metrics and history. <see cref="NodeActor"/> creates the
+/// actors themselves.</summary>
 internal sealed class NodeHost : INodeGateway, IAsyncDisposable
 {
     private static readonly TimeSpan s_statusTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_coldTimeout = TimeSpan.FromSeconds(10);
 
-    // Two levels of devices with what they may take where nothing is said.
+    // How long to wait for this node to be fenced: enough for two fencing levels with default timeouts.
     private static readonly TimeSpan s_fencedPatience = TimeSpan.FromMinutes(4);
 
     private const string EngineUnit = "corosync.service";
 
-    // How long the engine may be away before it is looked for, and how often.
+    // How long the node may be without an epoch before corosync's unit is checked, and the interval between checks.
     private static readonly TimeSpan s_engineInterval = TimeSpan.FromSeconds(3);
 
     private readonly NodeSettings _settings;
@@ -76,7 +77,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     private readonly string _incarnation = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
     private readonly string _version = NodeBuild.Version;
     private readonly WatchdogKeeper? _watchdog;
-    // When it was last seen to be in no epoch after it had been in one; 0 while it is in one.
+    // The timestamp since which the node has been without an active epoch; 0 while it is in one.
     private long _inactiveAt = TimeProvider.System.GetTimestamp();
     private volatile bool _isAllStopped;
     private bool _wasAsked;
@@ -163,10 +164,10 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     /// <inheritdoc/>
     public ReplicaView View { get; private set; }
 
-    /// <summary>Completes with the exit code when the node has ended.</summary>
+    /// <summary>Completes with the exit code when the daemon must exit.</summary>
     public Task<int> End => _end.Task;
 
-    /// <summary>Opens the interface.</summary>
+    /// <summary>Starts the API server and, if configured, the metrics endpoint and the web UI.</summary>
     public async Task Start(CancellationToken cancel)
     {
         foreach (var trouble in (string[])
@@ -188,11 +189,11 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
             ? null : new PageServer(_settings, routes, access, TimeProvider.System, Tell);
     }
 
-    /// <summary>Ends the program. Where it comes back at once, as after an upgrade, what runs here goes on; otherwise
-    /// it is moved or stopped first.</summary>
+    /// <summary>Begins a clean shutdown. If systemd is restarting the daemon, as in an upgrade, resources keep running;
+    /// otherwise they are moved or stopped first.</summary>
     public async Task Leave()
     {
-        // Who asks twice does not want to wait any longer.
+        // A second signal exits without waiting for resources to move.
         var keepsResources = Interlocked.Exchange(ref _wasAsked, true) || await OwnUnit.Job(
             _settings.RunFolder, _engine is null ? null : EngineUnit).ConfigureAwait(false) == OwnUnitJob.Restart;
         _log.Info(keepsResources
@@ -208,7 +209,8 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     public async Task<ChangeOutcome> Propose(
         CibChange change, string principal, TimeSpan deadline, CancellationToken cancel)
     {
-        // Without an epoch a person's word about a node is what lets one form.
+        // Without an active epoch nothing can be committed, so pass the confirmation directly to the replica, where it
+        // allows an epoch to form.
         if (change is CibChange.ConfirmOff confirm && !View.IsActive)
         {
             _node.Tell(new ReplicaMessage.FenceBasisConfirmed(confirm.Node));
@@ -279,7 +281,8 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         _store.Dispose();
     }
 
-    // What has to happen in order, with Akka's own time-outs; then the actors end, and their hands after them.
+    // Registers the shutdown steps that must be ordered, under Akka's phase timeouts. The actors stop after these
+    // steps, and their ports are disposed last.
     private void PlanEnd()
     {
         var end = CoordinatedShutdown.Get(_system);
@@ -294,8 +297,8 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         });
         end.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "watchdog", () =>
         {
-            // A program that leaves something running behind leaves the watchdog to its time: the next one pats it, or
-            // nobody.
+            // Disarm the watchdog only if no resource can still be running. Otherwise it stays armed, and resets the
+            // host unless the next daemon feeds it in time.
             if (_isAllStopped || !MayRunSomething(View.Cib))
             {
                 _watchdog?.Farewell();
@@ -309,7 +312,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     private void Hear<T>(Action<T> callback) =>
         _system.EventStream.Subscribe(new CallbackRef(_system, happened => callback((T)happened)), typeof(T));
 
-    // The program ends at once; fencing makes that safe.
+    // Exits immediately without stopping resources. Fencing makes this safe.
     private void Exit(string reason)
     {
         _log.Error($"the node ends: {reason}");
@@ -325,7 +328,8 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         }
     }
 
-    // A node that has lost corosync is out until somebody starts that again.
+    // True if the node has had no epoch for a while and is not shutting down. If corosync has died, the node cannot
+    // rejoin until corosync is restarted.
     private bool IsWithoutEngine() => Volatile.Read(ref _inactiveAt) is not 0 and var at
         && !Volatile.Read(ref _wasAsked) && TimeProvider.System.GetElapsedTime(at) >= s_engineInterval;
 
@@ -336,12 +340,12 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         await never.Task.ConfigureAwait(false);
     }
 
-    // Agents get nothing of our environment; the helper commands that they call need these two.
+    // Agents do not inherit the daemon's environment, so pass on what they and the agent tools need.
     private static ValueMap<string> ToolVariables(NodeSettings settings) => ValueMap<string>.Of(
         new Dictionary<string, string?>(StringComparer.Ordinal)
         {
             ["HA_SOCKET"] = settings.Socket,
-            // Agents tell as much as the node does.
+            // Agents log at the daemon's debug level.
             ["HA_debug"] = settings.Debug ? "1" : null,
             ["DOTNET_ROOT"] = Environment.GetEnvironmentVariable("DOTNET_ROOT"),
         }
@@ -371,7 +375,8 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
             Warn = Warn,
         };
 
-    // Whatever happened: what the resource's monitor says counts. An instance of a clone is looked at with the others.
+    // An external event only triggers the resource's monitor, whose result decides. For a clone instance, all local
+    // instances are monitored.
     private void LookAgain(string resource) => _node?.Tell(new ExecutorMessage.LookAgain(resource.Split(':')[0]));
 
     private void Tell(bool isTrouble, string text) =>
@@ -479,7 +484,8 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         _end.TrySetResult(ending.IsClean ? 0 : 1);
     }
 
-    // Who is about to be switched off does not come back as somebody new: what was asked for would be called off.
+    // Delays the exit while fencing of this node is pending. A restarted daemon would join as a new incarnation, which
+    // would cancel the fencing request.
     private async Task EndUnlessFenced()
     {
         using var limit = new CancellationTokenSource(s_fencedPatience);

@@ -7,13 +7,13 @@ using Ha.Vrrp.Cluster;
 
 namespace Ha.Node.Hosting;
 
-/// <summary>What virtual routers see of the cluster: the committed state, the policy engine's order that follows from
-/// it, and changes through the log.</summary>
+/// <summary>The virtual routers' access to the cluster: the committed state, the promotion order that the scheduler
+/// derives from it, and changes through the replicated log.</summary>
 internal sealed class RouterFacts : IRouterFacts, IDisposable
 {
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(10);
 
-    // An order costs a run of the policy engine: one for each change, but not for each of many in a row.
+    // Computing the promotion order takes a scheduler run, so bursts of changes are coalesced.
     private static readonly TimeSpan s_orderInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly INodeGateway _node;
@@ -25,11 +25,11 @@ internal sealed class RouterFacts : IRouterFacts, IDisposable
     private TaskCompletionSource _ordered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _taken;
 
-    /// <summary>Begins.</summary>
+    /// <summary>Starts the background task that keeps the promotion order current.</summary>
     /// <param name="node">The node.</param>
-    /// <param name="now">Seconds since 1970.</param>
+    /// <param name="now">Returns the time in Unix seconds.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="incarnation">Of this program, for names that nobody else uses.</param>
+    /// <param name="incarnation">The daemon's incarnation ID, used to generate unique IDs.</param>
     public RouterFacts(INodeGateway node, Func<long> now, TimeProvider time, string incarnation)
     {
         (_node, _now, _time, _incarnation) = (node, now, time, incarnation);
@@ -113,7 +113,7 @@ internal sealed class RouterFacts : IRouterFacts, IDisposable
             }
             catch (OperationCanceledException)
             {
-                // The end.
+                // Disposed; the loop exits.
             }
         }
     }

@@ -2,10 +2,11 @@ using System.Diagnostics;
 
 namespace Ha.Node.Hosting;
 
-/// <summary>This program once more, for work that must not be in a node's way.</summary>
+/// <summary>Starts <c>ha</c> as a low-priority child process, for work that must not slow down the daemon.</summary>
 internal static class SideProcess
 {
-    /// <summary>How it is started with some words; its input and outputs are the caller's.</summary>
+    /// <summary>Returns the start settings for the given arguments: nice 19, with all standard streams
+    /// redirected.</summary>
     public static ProcessStartInfo Of(IEnumerable<string> words)
     {
         var start = new ProcessStartInfo("/usr/bin/nice", ["-n", "19", Path.Combine(AppContext.BaseDirectory, "ha"), .. words])
@@ -15,9 +16,9 @@ internal static class SideProcess
             RedirectStandardError = true,
             WorkingDirectory = "/",
         };
-        // The other cores are the node's.
+        // Leave the other cores to the daemon.
         start.Environment["DOTNET_PROCESSOR_COUNT"] = "1";
-        // What the node's unit sets is for a program that mostly waits.
+        // The daemon's unit tunes the JIT for a mostly idle process, which does not suit this work.
         start.Environment.Remove("DOTNET_TieredCompilation");
         return start;
     }

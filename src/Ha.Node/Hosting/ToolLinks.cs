@@ -2,18 +2,19 @@ using Ha.Cli.CrmTools;
 
 namespace Ha.Node.Hosting;
 
-/// <summary>The folder of links that agents find their helper commands in.</summary>
+/// <summary>Maintains the directory of symbolic links through which agents find the emulated Pacemaker tools.</summary>
 internal static class ToolLinks
 {
-    /// <summary>The small program that hands its words to the running node: an agent may call forty helper commands
-    /// during one failover, and our own program takes a tenth of a second to start.</summary>
+    /// <summary>The native front end, which forwards its arguments to the daemon. An agent may call 40 tools during one
+    /// failover, and the full program takes about 100 ms to start.</summary>
     private const string Front = "ha-front";
 
-    /// <summary>Makes them: to the small program beside this one, else to this one.</summary>
-    /// <returns>Empty, or why they could not be made.</returns>
+    /// <summary>Creates the links, pointing to ha-front if it is installed and otherwise to ha.</summary>
+    /// <returns>An error message; empty on success.</returns>
     public static string Make(string folder)
     {
-        // Where the program runs in a shared runtime, its own file stands beside its library.
+        // Use the application's base directory, because on a shared .NET runtime the process path may be the dotnet
+        // host.
         var program = Path.Combine(AppContext.BaseDirectory, "ha");
         var front = Path.Combine(AppContext.BaseDirectory, Front);
         try

@@ -3,16 +3,17 @@ using Ha.Actors.Replication;
 
 namespace Ha.Node.Hosting;
 
-/// <summary>Code that was never run is slow: the first takeover would wait a tenth of a second for its compiler. So
-/// each program plays one on paper while it has nothing to do.</summary>
+/// <summary>JIT-compiles the failover code in advance by simulating one failover shortly after the node joins.
+/// Otherwise the first real failover would spend about 100 ms in the JIT compiler.</summary>
 internal sealed class WarmUp(Func<ReplicaView> view, Func<long> now)
 {
-    // What a node does when it joins is over by then; the next host may be lost soon after.
+    // Long enough for the join to finish, and short because a node can fail soon afterward.
     private static readonly TimeSpan s_delay = TimeSpan.FromSeconds(1);
 
     private int _begun;
 
-    /// <summary>The state has moved on. Returns at once.</summary>
+    /// <summary>Starts the warm-up once, when the node is first in an active epoch with resources configured. Does not
+    /// block.</summary>
     public void Hear()
     {
         var latest = view();

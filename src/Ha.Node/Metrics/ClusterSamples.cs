@@ -7,20 +7,21 @@ using Ha.Policy;
 
 namespace Ha.Node.Metrics;
 
-/// <summary>The committed state as numbers: a pure view, the same on every node that is in the epoch.</summary>
+/// <summary>Derives metrics from the committed state. The values are the same on every member of the epoch.</summary>
 internal static class ClusterSamples
 {
     private const string FailCountPrefix = "fail-count-";
 
-    // Where another resource is, and not the node, keeps it away: it goes along when that one goes.
+    // Bans that result from the placement of other resources, not from the node itself. They do not rule out a spare
+    // node, because they change when those resources move.
     private static readonly string[] s_companions =
     [
         Cause.ColocationWith, Cause.AntiColocation, Cause.GroupPredecessor, Cause.DependentWishes, Cause.InContainer,
         Cause.ContainerMissing, Cause.Move, Cause.CloneMax, Cause.CloneNodeMax, Cause.BelowZero,
     ];
 
-    /// <summary>Adds all that a node knows of the cluster. Without an epoch that is little: nothing is told that may be
-    /// wrong by now.</summary>
+    /// <summary>Adds the cluster's state metrics. Without an active epoch only quorum and health are reported, because
+    /// other values may be stale.</summary>
     public static void AddTo(MetricBoard board, ReplicaView view, Plan plan, StatusReply status)
     {
         board.Add(ClusterMetrics.Quorate, status.Quorate);
@@ -66,7 +67,7 @@ internal static class ClusterSamples
         }
     }
 
-    /// <summary>Failures of a resource that count on a node; infinite where it is banned for them.</summary>
+    /// <summary>Returns a resource's fail count on a node, which is positive infinity for INFINITY.</summary>
     public static double FailCountOf(NodeState node, string resource) =>
         FailCounts(node).FirstOrDefault(count => count.Key == resource)?.Sum() ?? 0;
 
@@ -131,7 +132,7 @@ internal static class ClusterSamples
                 board.Add(ClusterMetrics.ResourceNotRunning, 1, ("resource", resource.Id), ("code", resource.Code));
             }
 
-            // What goes together needs a node that can have all of it.
+            // A spare node must be able to run every resource of the same group or clone.
             if (!devices.Contains(resource.Id))
             {
                 var together = places[resource.Collective.Length > 0 ? resource.Collective : resource.Id];

@@ -5,17 +5,18 @@ using Ha.Node.Events;
 
 namespace Ha.Node.Metrics;
 
-/// <summary>Counts what is committed while this node is in an epoch. Older changes, which it reads again when it starts
-/// or comes back, were counted by others.</summary>
-/// <param name="incarnation">Of this program.</param>
-/// <param name="meter">Gets how long things took.</param>
+/// <summary>Counters and histograms of the changes committed while this daemon is in an epoch. Older changes, replayed
+/// at startup or on rejoining, are skipped because other nodes counted them.</summary>
+/// <param name="incarnation">This daemon's incarnation ID.</param>
+/// <param name="meter">Receives the duration histograms.</param>
 internal sealed class ClusterTally(string incarnation, Meter meter)
 {
     private const string Admin = "admin";
     private const string NodeLost = "node-lost";
     private const string Failure = "failure";
 
-    /// <summary>Why something moved: a person's wish, a lost node, a failure; or better places.</summary>
+    /// <summary>The values of the cause label of a move: an administrator's request, a lost node, a resource failure,
+    /// or a better placement.</summary>
     public static readonly string[] Causes = [Admin, NodeLost, Failure, "placement"];
 
     private static readonly InstrumentAdvice<double> s_buckets = new()
@@ -23,7 +24,8 @@ internal sealed class ClusterTally(string incarnation, Meter meter)
         HistogramBucketBoundaries = [0.01, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 120, 300, 900],
     };
 
-    // How long a slow operation is worth a word: what is done about it shows at the next one alone.
+    // How long an operation's timeout ratio is reported. It must expire, because a fix shows only when the operation
+    // next runs.
     private static readonly TimeSpan s_memory = TimeSpan.FromDays(1);
 
     private readonly Lock _gate = new();
@@ -39,23 +41,23 @@ internal sealed class ClusterTally(string incarnation, Meter meter)
     private readonly Dictionary<(string Resource, string Operation), (double Ratio, DateTimeOffset At)> _ratios = [];
     private readonly ResourcePlaces _places = new();
 
-    // What is under way: its name, its first and its last sign, and whether something in it failed.
+    // The current transition: its ID, the times of its first and latest activity, and whether any operation failed.
     private (string Id, DateTimeOffset From, DateTimeOffset To, bool HasFailed)? _transition;
 
-    // What set it going, and what happened since.
+    // The cause of the current transition, and the latest event that may cause the next one.
     private string _cause = Causes[^1];
     private string? _trigger;
 
-    // The changes are of an epoch that this program is in.
+    // True while the changes belong to an epoch of which this daemon is a member.
     private bool _isOurs;
 
-    // In an epoch, where it hears of everything.
+    // True while the node is in an active epoch and so receives every change.
     private bool _isFollowing;
 
-    /// <summary>Counts what was committed.</summary>
-    /// <param name="view">The cluster after it.</param>
-    /// <param name="changes">What was committed, in order.</param>
-    /// <param name="now">The time of day.</param>
+    /// <summary>Updates the counters from committed changes.</summary>
+    /// <param name="view">The state after the changes.</param>
+    /// <param name="changes">The changes, in log order.</param>
+    /// <param name="now">The current wall-clock time.</param>
     public void Hear(ReplicaView view, ValueList<CommittedChange> changes, DateTimeOffset now)
     {
         lock (_gate)
@@ -93,12 +95,12 @@ internal sealed class ClusterTally(string incarnation, Meter meter)
         }
     }
 
-    /// <summary>Adds what was counted.</summary>
-    /// <param name="board">Gets it.</param>
-    /// <param name="cib">What is configured now: that has a number from the beginning, and what is gone has none.
-    /// </param>
-    /// <param name="isSettled">Nothing is left to do.</param>
-    /// <param name="now">The time of day.</param>
+    /// <summary>Adds the counters to a snapshot.</summary>
+    /// <param name="board">The snapshot.</param>
+    /// <param name="cib">The current CIB. Configured objects are reported even at zero, and removed ones are
+    /// omitted.</param>
+    /// <param name="isSettled">True if the cluster is idle, which ends the current transition.</param>
+    /// <param name="now">The current wall-clock time.</param>
     public void AddTo(MetricBoard board, Cib cib, bool isSettled, DateTimeOffset now)
     {
         lock (_gate)
@@ -209,7 +211,7 @@ internal sealed class ClusterTally(string incarnation, Meter meter)
         {
             Add(_transitions, last.HasFailed ? "failed" : "ok");
             _transitionTimes.Record((last.To - last.From).TotalSeconds);
-            // Whoever was lost meanwhile never answered.
+            // Drop the entries of operations on lost nodes, which never report a result.
             _timeouts.Clear();
             _transition = null;
         }

@@ -5,9 +5,9 @@ using Ha.Policy;
 
 namespace Ha.Node.Metrics;
 
-/// <summary>The cluster under the names of ha_cluster_exporter, so that dashboards and rules that were made for it go
-/// on. Source: its documentation, doc/metrics.md. Left out are disks of sbd and DRBD, which have exporters of their
-/// own, and the state of corosync's rings, which this program does not know.</summary>
+/// <summary>Exports cluster metrics under the names of ha_cluster_exporter, so that existing dashboards and alerting
+/// rules keep working. Based on its doc/metrics.md. Omits the SBD and DRBD metrics, which have their own exporters, and
+/// the corosync ring status, which the daemon does not have.</summary>
 internal static class ExporterSamples
 {
     private static readonly Metric s_nodes = new(
@@ -39,17 +39,18 @@ internal static class ExporterSamples
     private static readonly Metric s_votes = new("ha_cluster_corosync_quorum_votes", "Votes, by type");
     private static readonly Metric s_memberVotes = new("ha_cluster_corosync_member_votes", "Votes of each member");
 
-    /// <summary>All of them.</summary>
+    /// <summary>The definitions of all these metrics.</summary>
     public static IReadOnlyList<Metric> All { get; } =
     [
         s_nodes, s_attributes, s_resources, s_failCounts, s_thresholds, s_constraints, s_changed, s_fencing,
         s_maintenance, s_quorate, s_votes, s_memberVotes,
     ];
 
-    /// <summary>What a node knows. Without an epoch that is whether it has quorum.</summary>
+    /// <summary>Returns the metrics as seen by this node. Without an active epoch, only the quorum metric is
+    /// reported.</summary>
     /// <param name="view">The committed state.</param>
-    /// <param name="plan">The plan for it.</param>
-    /// <param name="changedAt">When the configuration was made current; null where nobody knows.</param>
+    /// <param name="plan">The scheduler's plan for that state.</param>
+    /// <param name="changedAt">The time of the last configuration change; null if unknown.</param>
     public static MetricBoard Of(ReplicaView view, Plan plan, DateTimeOffset? changedAt)
     {
         var (board, cib) = (new MetricBoard(), view.Cib);

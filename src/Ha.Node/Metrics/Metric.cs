@@ -1,18 +1,18 @@
 namespace Ha.Node.Metrics;
 
-/// <summary>Something that is measured.</summary>
-/// <param name="Name">As OpenTelemetry has it. Prometheus' name follows: ha.unavailable in seconds, which only grows,
-/// is ha_unavailable_seconds_total there.</param>
-/// <param name="Help">What it says, for people.</param>
-/// <param name="Unit">Its unit as UCUM writes it; null for a plain number.</param>
-/// <param name="Grows">It counts up, from the start of the program.</param>
+/// <summary>The definition of a metric.</summary>
+/// <param name="Name">The OpenTelemetry name. The Prometheus name is derived from it: the counter ha.unavailable, in
+/// seconds, becomes ha_unavailable_seconds_total.</param>
+/// <param name="Help">The description.</param>
+/// <param name="Unit">The UCUM unit; null for a dimensionless value.</param>
+/// <param name="Grows">True for a counter, which starts at zero when the daemon starts; false for a gauge.</param>
 internal sealed record Metric(string Name, string Help, string? Unit = null, bool Grows = false);
 
-/// <summary>What a node tells of the cluster. Where it is in no epoch it tells of itself alone: what it knew last may
-/// be wrong by now.</summary>
+/// <summary>The metrics that a node exports. A node without an active epoch reports only on itself, because its cluster
+/// state may be stale.</summary>
 internal static class ClusterMetrics
 {
-    /// <summary>Begins the names of all of them, and is their meter's name.</summary>
+    /// <summary>The meter's name, which is also the prefix of all metric names.</summary>
     public const string MeterName = "ha";
 
     public static readonly Metric State = new(
@@ -87,7 +87,7 @@ internal static class ClusterMetrics
     public static readonly Metric Pauses = new(
         "ha.process.pause", "How long the program stood still to collect garbage", "s", Grows: true);
 
-    /// <summary>All that are looked at when somebody asks.</summary>
+    /// <summary>The gauges and counters that are sampled on each scrape.</summary>
     public static IReadOnlyList<Metric> All { get; } =
     [
         State, SpareNodes, Quorate, Votes, MemberUp, NodeInfo, NodeDrained, NodeUnclean, ResourceState, ResourceWanted,
@@ -97,14 +97,15 @@ internal static class ClusterMetrics
         AlertsWaiting, Build, Memory, Processor, Pauses,
     ];
 
-    /// <summary>How long operations took, by operation and result. Told when it happens.</summary>
+    /// <summary>Histogram of operation durations by operation and result, recorded as each operation
+    /// completes.</summary>
     public static readonly Metric OperationDuration = new(
         "ha.operation.duration", "How long operations took", "s");
 
-    /// <summary>How long a run of a plan took, from its first operation to its last.</summary>
+    /// <summary>Histogram of transition durations, from the first operation to the last.</summary>
     public static readonly Metric TransitionDuration = new(
         "ha.transition.duration", "How long runs of a plan took", "s");
 
-    /// <summary>How long fencing took.</summary>
+    /// <summary>Histogram of fencing durations.</summary>
     public static readonly Metric FencingDuration = new("ha.fencing.duration", "How long fencing took", "s");
 }

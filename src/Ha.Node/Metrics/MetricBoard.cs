@@ -3,15 +3,15 @@ using Ha.Hocon;
 
 namespace Ha.Node.Metrics;
 
-/// <summary>What was measured at one moment.</summary>
+/// <summary>The values of all metrics at one point in time.</summary>
 internal sealed class MetricBoard
 {
-    /// <summary>Longest value of a label; the rest is cut off.</summary>
+    /// <summary>Label values are truncated to this length.</summary>
     public const int MaxLabelLength = 512;
 
     private readonly Dictionary<string, List<Measurement<double>>> _found = new(StringComparer.Ordinal);
 
-    /// <summary>Adds a value. Labels are users' text: they cannot steer a terminal that shows them.</summary>
+    /// <summary>Adds a value. Label values come from users, so control characters in them are neutralized.</summary>
     public void Add(Metric metric, double value, params ReadOnlySpan<(string Name, string Value)> labels)
     {
         var tags = new KeyValuePair<string, object?>[labels.Length];
@@ -28,14 +28,14 @@ internal sealed class MetricBoard
         values.Add(new Measurement<double>(value, tags));
     }
 
-    /// <summary>Adds yes or no.</summary>
+    /// <summary>Adds a boolean as 1 or 0.</summary>
     public void Add(Metric metric, bool value, params ReadOnlySpan<(string Name, string Value)> labels) =>
         Add(metric, value ? 1 : 0, labels);
 
-    /// <summary>Names of the metrics that have values.</summary>
+    /// <summary>The names of the metrics that have values.</summary>
     public IReadOnlyCollection<string> Names => _found.Keys;
 
-    /// <summary>All values of a metric.</summary>
+    /// <summary>Returns all values of a metric.</summary>
     public IReadOnlyList<Measurement<double>> Of(string name) => _found.GetValueOrDefault(name) ?? [];
 
     private static string Shown(string text)

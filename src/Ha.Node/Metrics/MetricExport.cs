@@ -5,28 +5,29 @@ using OpenTelemetry.Resources;
 
 namespace Ha.Node.Metrics;
 
-/// <summary>A meter's way to one exporter. OpenTelemetry never forgets a set of labels, and has room for so many of
-/// them: what is too much goes under one label. So when states and nodes have changed often, it begins anew; nothing
-/// but the times of operations counts from there again.</summary>
-/// <param name="meter">What is exported.</param>
-/// <param name="origin">Says who tells it: names and values for a cluster's name.</param>
-/// <param name="add">Adds the exporter.</param>
+/// <summary>Connects a meter to one OpenTelemetry exporter. OpenTelemetry never drops a label set, and merges those
+/// beyond its cardinality limit into one overflow series. The provider is therefore recreated when changing states and
+/// nodes would exceed the limit. This resets only the histograms.</summary>
+/// <param name="meter">The meter to export.</param>
+/// <param name="origin">Returns the OpenTelemetry resource attributes for a cluster name.</param>
+/// <param name="add">Adds the exporter to the provider.</param>
 internal sealed class MetricExport(
     MetricMeter meter, Func<string, IEnumerable<KeyValuePair<string, object>>> origin, Action<MeterProviderBuilder> add)
     : IDisposable
 {
     private const int LeastRoom = 64;
 
-    // Times of operations: some ten operations, each with three results.
+    // Enough for the duration histograms: about ten operations with three results each.
     private const int RoomForTimes = 200;
 
     private readonly Dictionary<string, (HashSet<int> Seen, int Room)> _series = new(StringComparer.Ordinal);
     private string? _cluster;
     private MeterProvider? _provider;
 
-    /// <summary>The provider that has room for a board, and is made anew where none has.</summary>
-    /// <param name="board">What is exported next.</param>
-    /// <param name="cluster">The cluster's name.</param>
+    /// <summary>Publishes a snapshot and returns the provider, recreating it if the cluster name changed or a
+    /// cardinality limit would be exceeded.</summary>
+    /// <param name="board">The snapshot to export next.</param>
+    /// <param name="cluster">The cluster name.</param>
     public MeterProvider For(MetricBoard board, string cluster)
     {
         meter.Board = board;

@@ -2,13 +2,12 @@ using System.Diagnostics.Metrics;
 
 namespace Ha.Node.Metrics;
 
-/// <summary>Offers what stands on a board to whatever listens to .NET's meters.</summary>
+/// <summary>Exposes the latest metrics snapshot as observable instruments of a .NET meter.</summary>
 internal sealed class MetricMeter : IDisposable
 {
     private volatile MetricBoard _board = new();
 
-    /// <param name="name">The meter's name.</param>
-    /// <param name="metrics">What the boards may hold.</param>
+    /// <summary>Creates the meter with one observable instrument for each metric.</summary>
     public MetricMeter(string name, IEnumerable<Metric> metrics)
     {
         Meter = new Meter(name);
@@ -21,10 +20,10 @@ internal sealed class MetricMeter : IDisposable
         }
     }
 
-    /// <summary>The meter, for what is told when it happens.</summary>
+    /// <summary>The underlying meter, on which histograms are recorded directly.</summary>
     public Meter Meter { get; }
 
-    /// <summary>What was measured last.</summary>
+    /// <summary>The latest snapshot.</summary>
     public MetricBoard Board
     {
         get => _board;

@@ -12,11 +12,12 @@ using Ha.Node.Web;
 
 namespace Ha.Node.Metrics;
 
-/// <summary>Measures when somebody asks, and at most once a second: however many ask, it costs the node little.
-/// </summary>
+/// <summary>Collects the node's metrics on demand. The Prometheus text is cached for one second, so frequent scrapes
+/// cost little.</summary>
 internal sealed class MetricsDesk : IAsyncDisposable
 {
-    /// <summary>The only format beside our own: the names of the exporter for Pacemaker, for its dashboards.</summary>
+    /// <summary>The name of the alternative format, which uses the metric names of Pacemaker's ha_cluster_exporter so
+    /// that existing dashboards work.</summary>
     public const string ExporterFormat = "ha_cluster_exporter";
 
     private static readonly TimeSpan s_freshness = TimeSpan.FromSeconds(1);
@@ -33,11 +34,12 @@ internal sealed class MetricsDesk : IAsyncDisposable
     private readonly List<IAsyncDisposable> _ways = [];
     private (long Revision, DateTimeOffset At)? _configured;
 
-    /// <param name="incarnation">Of this program.</param>
+    /// <summary>Creates the collector.</summary>
+    /// <param name="incarnation">This daemon's incarnation ID.</param>
     /// <param name="node">The node.</param>
-    /// <param name="plans">Its plans.</param>
+    /// <param name="plans">The shared plan cache.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="routers">What its virtual routers say.</param>
+    /// <param name="routers">Reads the counters of the local virtual routers.</param>
     public MetricsDesk(
         string incarnation, INodeGateway node, PlanMemory plans, TimeProvider time, RouterReadings routers)
     {
@@ -47,13 +49,13 @@ internal sealed class MetricsDesk : IAsyncDisposable
         _exporterPage = new Page(new PrometheusText(_exporter, namesCluster: false));
     }
 
-    /// <summary>Where the measurements can be heard.</summary>
+    /// <summary>The meter that exporters subscribe to.</summary>
     public MetricMeter Meter { get; } = new(ClusterMetrics.MeterName, ClusterMetrics.All);
 
-    /// <summary>The cluster's name; empty for none.</summary>
+    /// <summary>The cluster name; empty if none is set.</summary>
     public string ClusterName => _node.View.Cib.Configuration.ClusterName;
 
-    /// <summary>A node's desk; null where nobody wants its metrics.</summary>
+    /// <summary>Creates a node's collector, or returns null if metrics are disabled.</summary>
     public static MetricsDesk? Of(
         NodeSettings settings, string incarnation, INodeGateway node, PlanMemory plans,
         Func<IReadOnlyList<AlertCounts>> alerts) => settings.Metrics.IsOn
@@ -63,18 +65,16 @@ internal sealed class MetricsDesk : IAsyncDisposable
             }
             : null;
 
-    /// <summary>How telling people goes.</summary>
+    /// <summary>Supplies the alert delivery counters.</summary>
     public Func<IReadOnlyList<AlertCounts>> Alerts { get; init; } = static () => [];
 
-    /// <summary>Counts what was committed.</summary>
-    /// <param name="view">The cluster after it.</param>
-    /// <param name="changes">What was committed, in order.</param>
+    /// <summary>Updates the counters from committed changes.</summary>
     public void Hear(ReplicaView view, ValueList<CommittedChange> changes) =>
         _tally.Hear(view, changes, _time.GetUtcNow());
 
-    /// <summary>The text for Prometheus.</summary>
-    /// <param name="format">Empty for our own names, or <see cref="ExporterFormat"/>.</param>
-    /// <param name="cancel">Ends the waiting.</param>
+    /// <summary>Returns the metrics in Prometheus text format.</summary>
+    /// <param name="format">Empty for ha's own metric names, or <see cref="ExporterFormat"/>.</param>
+    /// <param name="cancel">Cancels the request.</param>
     public Task<byte[]> Text(string format, CancellationToken cancel) => InTurn(
         async () =>
         {
@@ -91,13 +91,13 @@ internal sealed class MetricsDesk : IAsyncDisposable
         },
         cancel);
 
-    /// <summary>Measures now.</summary>
+    /// <summary>Collects a new snapshot, bypassing the cache.</summary>
     public Task<MetricBoard> Board(CancellationToken cancel) => InTurn(() => Measure(cancel), cancel);
 
-    /// <summary>Lets those have them whom the settings name.</summary>
-    /// <param name="settings">The settings.</param>
-    /// <param name="certificate">For where they are to be served by TLS.</param>
-    /// <param name="log">Hears, with true for trouble, how that goes.</param>
+    /// <summary>Starts the scrape endpoint and the OTLP push, as far as they are configured.</summary>
+    /// <param name="settings">The metrics settings.</param>
+    /// <param name="certificate">The certificate, used if TLS is enabled.</param>
+    /// <param name="log">Logs a message; the flag is true for a warning.</param>
     public void Open(MetricsSettings settings, PageCertificate certificate, Action<bool, string> log)
     {
         if (settings.Listen is not null)
@@ -175,7 +175,8 @@ internal sealed class MetricsDesk : IAsyncDisposable
         return board;
     }
 
-    // The node's history knows it, also of the time before this program.
+    // Returns when the current revision was applied. It comes from the history, because that may predate this daemon
+    // run.
     private async Task<DateTimeOffset?> ConfiguredAt(CancellationToken cancel)
     {
         var revision = _node.View.Cib.Revision;

@@ -5,8 +5,8 @@ using OpenTelemetry.Metrics;
 
 namespace Ha.Node.Metrics;
 
-/// <summary>Sends a node's metrics to a collector, by OpenTelemetry's protocol over HTTP. Headers that the collector
-/// wants stand in OTEL_EXPORTER_OTLP_HEADERS, in the program's environment.</summary>
+/// <summary>Periodically pushes the node's metrics to an OpenTelemetry collector (OTLP over HTTP). Extra headers can be
+/// set with OTEL_EXPORTER_OTLP_HEADERS in the daemon's environment.</summary>
 internal sealed class MetricsPush : IAsyncDisposable
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
@@ -15,12 +15,12 @@ internal sealed class MetricsPush : IAsyncDisposable
     private readonly CancellationTokenSource _end = new();
     private readonly Task _work;
 
-    /// <summary>Begins.</summary>
-    /// <param name="settings">Where to, and how often.</param>
-    /// <param name="desk">What is sent.</param>
+    /// <summary>Starts the push loop.</summary>
+    /// <param name="settings">The collector URL and the interval.</param>
+    /// <param name="desk">The source of the metrics.</param>
     /// <param name="node">This node's name.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="log">Hears why it cannot, and that it can again.</param>
+    /// <param name="log">Logs failure (with true) and recovery (with false).</param>
     public MetricsPush(
         MetricsSettings settings, MetricsDesk desk, string node, TimeProvider time, Action<bool, string> log)
     {
@@ -71,7 +71,7 @@ internal sealed class MetricsPush : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // The end.
+            // Disposed; stop pushing.
         }
     }
 }

@@ -9,11 +9,11 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Metrics;
 
-/// <summary>Lets Prometheus read a node's metrics over the network, by TLS where that is set. Whoever reaches the
-/// address may: it tells names and states, and takes nothing.</summary>
+/// <summary>Serves /metrics to Prometheus over TCP, optionally with TLS. There is no authentication: the endpoint is
+/// read-only and exposes only names and states.</summary>
 internal sealed class MetricsServer : IAsyncDisposable
 {
-    /// <summary>Open connections: a few servers, each with one.</summary>
+    /// <summary>The connection limit, sized for a few Prometheus servers with one connection each.</summary>
     public const int MaxConnections = 16;
 
     private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(10);
@@ -22,17 +22,18 @@ internal sealed class MetricsServer : IAsyncDisposable
     private readonly CancellationTokenSource _end = new();
     private readonly Task _work;
 
-    /// <summary>Begins. An address that is not there yet, or taken, is tried again until it can be had.</summary>
-    /// <param name="settings">Where.</param>
-    /// <param name="desk">What is read.</param>
-    /// <param name="certificate">What it shows of itself; null to serve without TLS.</param>
+    /// <summary>Starts the server. If the address is not yet assigned or is in use, binding is retried until it
+    /// succeeds.</summary>
+    /// <param name="settings">The listen address.</param>
+    /// <param name="desk">The source of the metrics.</param>
+    /// <param name="certificate">The server certificate; null to serve without TLS.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="log">Hears why it cannot, and that it can again.</param>
+    /// <param name="log">Logs failure (with true) and success (with false).</param>
     public MetricsServer(
         MetricsSettings settings, MetricsDesk desk, PageCertificate? certificate, TimeProvider time,
         Action<bool, string> log) => _work = Serve(settings, desk, certificate, time, log);
 
-    /// <summary>Answers a request, with the text or with a refusal in words.</summary>
+    /// <summary>Responds to a scrape with the metrics text, or with an error for an invalid query.</summary>
     public static async Task Answer(HttpContext context, MetricsDesk desk)
     {
         var query = new ApiQuery(context.Request.Query);
@@ -92,7 +93,7 @@ internal sealed class MetricsServer : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // The end.
+            // Disposed; stop serving.
         }
     }
 

@@ -5,10 +5,10 @@ using OpenTelemetry.Metrics;
 
 namespace Ha.Node.Metrics;
 
-/// <summary>Metrics in Prometheus' text format, version 0.0.4, as OpenTelemetry's exporter writes them.</summary>
+/// <summary>Renders metrics in the Prometheus text format, version 0.0.4, using OpenTelemetry's exporter.</summary>
 internal sealed class PrometheusText : IDisposable
 {
-    /// <summary>What the text says of itself.</summary>
+    /// <summary>The HTTP content type of the text.</summary>
     public const string ContentType = "text/plain; version=0.0.4; charset=utf-8";
 
     private const string Path = "/metrics";
@@ -19,8 +19,9 @@ internal sealed class PrometheusText : IDisposable
     private MeterProvider? _provider;
     private RequestDelegate? _write;
 
-    /// <param name="meter">What is written.</param>
-    /// <param name="namesCluster">Each value has the cluster's name as a label.</param>
+    /// <summary>Creates the renderer.</summary>
+    /// <param name="meter">The meter to export.</param>
+    /// <param name="namesCluster">True to add the cluster name as a label to every series.</param>
     public PrometheusText(MetricMeter meter, bool namesCluster) => _export = new MetricExport(
         meter,
         cluster => cluster.Length > 0 && namesCluster ? [new KeyValuePair<string, object>(Cluster, cluster)] : [],
@@ -28,12 +29,12 @@ internal sealed class PrometheusText : IDisposable
         {
             options.ScopeInfoEnabled = false;
             options.TargetInfoEnabled = false;
-            // Whoever asks keeps the text: here it would be a second copy.
+            // Disable the exporter's cache, because the caller already caches the text.
             options.ScrapeResponseCacheDurationMilliseconds = 0;
             options.ResourceConstantLabels = name => name == Cluster;
         }));
 
-    /// <summary>The text of a board. One at a time.</summary>
+    /// <summary>Renders a snapshot. Must not be called concurrently.</summary>
     public async Task<byte[]> Of(MetricBoard board, string cluster)
     {
         var provider = _export.For(board, cluster);
@@ -44,7 +45,7 @@ internal sealed class PrometheusText : IDisposable
             (_provider, _write) = (provider, app.Build());
         }
 
-        // The exporter writes to a page of ours: nobody who reads slowly holds it up.
+        // Render into a memory buffer, so that a slow client cannot block the exporter.
         using var text = new MemoryStream();
         var context = new DefaultHttpContext { RequestServices = _services };
         context.Request.Method = HttpMethods.Get;

@@ -2,25 +2,26 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Metrics;
 
-/// <summary>Where resources run, followed through the changes: which moved, and how long a wanted one ran nowhere.
-/// </summary>
+/// <summary>Tracks where resources run from the committed changes, to count moves and the time for which an enabled
+/// resource ran nowhere.</summary>
 internal sealed class ResourcePlaces
 {
     private readonly Dictionary<string, Place> _places = new(StringComparer.Ordinal);
     private readonly HashSet<Place> _touched = [];
     private Configuration? _known;
 
-    /// <summary>Ids of all primitives but fencing devices.</summary>
+    /// <summary>The IDs of all primitives except fence devices.</summary>
     public IEnumerable<string> Resources => _places.Keys;
 
-    /// <summary>What can move: resources, groups as a whole, promotable clones.</summary>
+    /// <summary>The IDs for which moves are counted: standalone primitives, whole groups and promotable
+    /// clones.</summary>
     public IEnumerable<string> Movable => _places.Values.Select(place => place.Whole).OfType<string>();
 
-    /// <summary>It is configured, or a fencing device.</summary>
+    /// <summary>True if the resource is configured, including as a fence device.</summary>
     public bool IsKnown(string resource) =>
         _places.ContainsKey(resource) || _known?.Resources.Any(found => found.Id == resource) is true;
 
-    /// <summary>Takes over what is configured.</summary>
+    /// <summary>Updates the tracked resources from the configuration.</summary>
     public void Learn(Configuration configuration, DateTimeOffset now)
     {
         if (ReferenceEquals(configuration, _known))
@@ -57,7 +58,7 @@ internal sealed class ResourcePlaces
         }
     }
 
-    /// <summary>Takes over where everything is: of a node that comes into an epoch.</summary>
+    /// <summary>Reloads all resource locations from the status when this node enters an epoch.</summary>
     public void Begin(Status status, DateTimeOffset now)
     {
         foreach (var place in _places.Values)
@@ -82,7 +83,7 @@ internal sealed class ResourcePlaces
         Settle(now);
     }
 
-    /// <summary>From now on nothing is known.</summary>
+    /// <summary>Stops counting downtime, because the cluster's state is unknown without an active epoch.</summary>
     public void Pause(DateTimeOffset now)
     {
         foreach (var place in _places.Values)
@@ -91,8 +92,8 @@ internal sealed class ResourcePlaces
         }
     }
 
-    /// <summary>What a change says of places.</summary>
-    /// <returns>What has moved to another node by it; null for nothing.</returns>
+    /// <summary>Updates resource locations from a change.</summary>
+    /// <returns>The ID of the resource that moved to another node, or null.</returns>
     public string? Follow(CibChange change)
     {
         switch (change)
@@ -113,7 +114,7 @@ internal sealed class ResourcePlaces
         }
     }
 
-    /// <summary>Looks which of those that changed run nowhere now.</summary>
+    /// <summary>Starts or stops the downtime clock of each resource whose location changed.</summary>
     public void Settle(DateTimeOffset now)
     {
         foreach (var place in _touched)
@@ -124,11 +125,11 @@ internal sealed class ResourcePlaces
         _touched.Clear();
     }
 
-    /// <summary>An epoch begins without a node where something runs.</summary>
+    /// <summary>True if a node that runs resources is no longer an engine member when this epoch starts.</summary>
     public bool Misses(CibChange.StartEpoch start) =>
         _places.Values.Any(place => place.On.Any(node => !start.Ring.Contains(node)));
 
-    /// <summary>How long it ran nowhere although it was wanted.</summary>
+    /// <summary>Returns the total time for which a resource was enabled but ran nowhere.</summary>
     public TimeSpan Away(string resource, DateTimeOffset now) =>
         _places.TryGetValue(resource, out var place) ? place.Away(now) : TimeSpan.Zero;
 
@@ -171,7 +172,7 @@ internal sealed class ResourcePlaces
         }
     }
 
-    // An instance of a clone has a number behind its name.
+    // A clone instance's ID has a ":N" suffix.
     private Place? Find(string resource) => _places.GetValueOrDefault(resource.Split(':')[0]);
 
     private sealed class Place
@@ -186,7 +187,8 @@ internal sealed class ResourcePlaces
 
         public bool IsWanted { get; set; }
 
-        /// <summary>What moves when this does; null where another member stands for all.</summary>
+        /// <summary>The ID under which this primitive's moves are counted. Null for all but the first member of a
+        /// group, and for clones that are not promotable.</summary>
         public string? Whole { get; set; }
 
         public void Mark(DateTimeOffset now)
@@ -200,8 +202,8 @@ internal sealed class ResourcePlaces
         public TimeSpan Away(DateTimeOffset now) =>
             _awaySince is { } since && now > since ? _away + (now - since) : _away;
 
-        /// <summary>It started there, or is promoted there.</summary>
-        /// <returns>What has moved by that; null for nothing.</returns>
+        /// <summary>Records a start or promotion on a node.</summary>
+        /// <returns>The ID of the moved resource if the node changed; otherwise null.</returns>
         public string? Come(string node)
         {
             var isMove = _last is not null && _last != node;

@@ -3,21 +3,21 @@ using Ha.Vrrp.Daemon;
 
 namespace Ha.Node.Metrics;
 
-/// <summary>Asks the real-time processes of this host's virtual routers what they count.</summary>
-/// <param name="folder">Where the cluster's have their sockets.</param>
-/// <param name="single">The socket of those that no cluster runs.</param>
+/// <summary>Reads the counters of this host's VRRP processes through their control sockets.</summary>
+/// <param name="folder">The directory of the sockets of cluster-managed routers.</param>
+/// <param name="single">The socket of the standalone <c>ha vrrp run</c> process.</param>
 internal sealed class RouterReadings(string folder, string single) : IDisposable
 {
     private readonly Dictionary<string, RouterLine> _lines = new(StringComparer.Ordinal);
 
-    /// <summary>Those whose sockets lie where the node's own does.</summary>
+    /// <summary>Creates a reader for the VRRP sockets that are located next to the daemon's API socket.</summary>
     public static RouterReadings Of(string socket)
     {
         var folder = Path.GetDirectoryName(socket) ?? "/run/ha";
         return new RouterReadings(Path.Combine(folder, "vrrp"), Path.Combine(folder, "vrrp.sock"));
     }
 
-    /// <summary>Adds what they say. One that does not answer is left out.</summary>
+    /// <summary>Adds the metrics of each virtual router. A process that does not respond is skipped.</summary>
     public async Task AddTo(MetricBoard board, string node, CancellationToken cancel)
     {
         string[] sockets =

@@ -4,11 +4,11 @@ using Ha.Hocon;
 
 namespace Ha.Node.Settings;
 
-/// <summary>The <c>akka</c> section of a node's file. Akka itself would find a mistake in it late, or never: so each
-/// name must be one of its reference configuration, and each value like the one there.</summary>
+/// <summary>Validates the <c>akka</c> section of node.conf. Akka would report a mistake late or never, so each key must
+/// exist in Akka's reference configuration and each value must have the same type as its default.</summary>
 internal static partial class AkkaSection
 {
-    // What the node rests on, and what to write instead.
+    // The settings that cannot be overridden, each with the hint shown in the error.
     private static readonly (string Name, string Instead)[] s_fixed =
     [
         ("loggers", "the log goes to the journal"),
@@ -27,8 +27,8 @@ internal static partial class AkkaSection
 
     private static readonly string[] s_switches = ["on", "off", "true", "false", "yes", "no"];
 
-    /// <summary>Checks the section.</summary>
-    /// <returns>It as HOCON; empty where nothing is in it.</returns>
+    /// <summary>Validates the section.</summary>
+    /// <returns>The section as HOCON text, or an empty string if it has no settings.</returns>
     public static string Read(HoconObject section, DiagnosticList diagnostics)
     {
         if (section.Fields.Count == 0)
@@ -67,7 +67,7 @@ internal static partial class AkkaSection
         }
     }
 
-    // Every phase may have its own time.
+    // Any shutdown phase may have a timeout. It is validated like default-phase-timeout.
     private static string ModelOf(string name) =>
         name.StartsWith("coordinated-shutdown.phases.", StringComparison.Ordinal)
         && name.EndsWith(".timeout", StringComparison.Ordinal) ? "coordinated-shutdown.default-phase-timeout" : name;

@@ -2,21 +2,21 @@ using System.Net;
 
 namespace Ha.Node.Settings;
 
-/// <summary>Who may have a node's metrics.</summary>
+/// <summary>The <c>metrics</c> settings of node.conf.</summary>
 internal sealed record MetricsSettings
 {
-    /// <summary>Where they can be read; null for nowhere.</summary>
+    /// <summary>The address of the Prometheus endpoint; null if it is disabled.</summary>
     public IPEndPoint? Listen { get; init; }
 
-    /// <summary>They are served by TLS, with the page's certificate.</summary>
+    /// <summary>True to serve metrics over TLS, with the web UI's certificate.</summary>
     public bool IsEncrypted { get; init; }
 
-    /// <summary>The collector that they are sent to; null for none.</summary>
+    /// <summary>The URL of the OTLP collector; null if push is disabled.</summary>
     public Uri? Collector { get; init; }
 
-    /// <summary>How often they are sent.</summary>
+    /// <summary>The interval between pushes to the collector.</summary>
     public TimeSpan Interval { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>Somebody wants them.</summary>
+    /// <summary>True if metrics are served or pushed.</summary>
     public bool IsOn => Listen is not null || Collector is not null;
 }

@@ -7,11 +7,10 @@ using Ha.InformationBase.ConfigFile;
 
 namespace Ha.Node.Settings;
 
-/// <summary>/etc/ha/node.conf: what is set for one node. What belongs to the whole cluster is refused here, so that no
-/// two nodes can disagree about it.</summary>
+/// <summary>Parses /etc/ha/node.conf, the settings of a single node. Cluster-wide settings are rejected here, so that
+/// nodes cannot disagree about them.</summary>
 internal static class NodeFile
 {
-    /// <summary>Where it is.</summary>
     public const string DefaultPath = "/etc/ha/node.conf";
 
     private const int MaxCount = 10_000_000;
@@ -124,11 +123,11 @@ internal static class NodeFile
         Secret,
     }
 
-    /// <summary>Reads the text of a node file.</summary>
-    /// <param name="file">Its name, for messages.</param>
-    /// <param name="bytes">The text.</param>
-    /// <param name="defaults">What holds where it says nothing.</param>
-    /// <returns>The settings, null when there are errors; and every mistake with its place.</returns>
+    /// <summary>Parses the content of a node.conf.</summary>
+    /// <param name="file">The file name, for diagnostics.</param>
+    /// <param name="bytes">The content.</param>
+    /// <param name="defaults">The values for keys that the file does not set.</param>
+    /// <returns>The settings (null if there are errors) and all diagnostics.</returns>
     public static (NodeSettings? Settings, IReadOnlyList<Diagnostic> Diagnostics) Read(
         string file, byte[] bytes, NodeSettings defaults)
     {
@@ -151,7 +150,7 @@ internal static class NodeFile
         return (all.Any(item => item.Severity == Severity.Error) ? null : settings, all);
     }
 
-    /// <summary>Every key with its meaning and default: the file hocon/node.conf.</summary>
+    /// <summary>Generates hocon/node.conf, which lists every key with its description and default.</summary>
     public static string Reference()
     {
         var text = new StringBuilder("# /etc/ha/node.conf: what is set for one node. Every key, with its default.\n");
@@ -241,7 +240,7 @@ internal static class NodeFile
             && place.Scheme is "http" or "https" && place.UserInfo.Length == 0) =>
             $"is '{text}'; write none, or the whole address, such as http://127.0.0.1:4318/v1/metrics",
         Kind.Database when text != "none" && HistoryServer.Wrong(text) is { } wrong => wrong,
-        // It may be the password itself: it is not repeated.
+        // Do not echo the value, which may be the password itself.
         Kind.Secret when text != "none" && !SecretChecks.IsReference(text) =>
             "names no secret; keep the password with ha secret set NAME, and write \"secret://NAME\" here",
         _ => null,

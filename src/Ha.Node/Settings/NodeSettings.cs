@@ -6,87 +6,87 @@ using Ha.Resources.Watchdog;
 
 namespace Ha.Node.Settings;
 
-/// <summary>What is set for one node.</summary>
+/// <summary>The settings of one node, from node.conf and the command line.</summary>
 internal sealed record NodeSettings
 {
-    /// <summary>Where corosync's configuration stands on hosts that have one.</summary>
+    /// <summary>The path of corosync's configuration file.</summary>
     public const string CorosyncFile = "/etc/corosync/corosync.conf";
 
-    /// <summary>This node's name, as in the engine's list of nodes.</summary>
+    /// <summary>This node's name, as it appears in the cluster engine's node list.</summary>
     public string Name { get; init; } = Environment.MachineName;
 
-    /// <summary>embedded, corosync, or auto.</summary>
+    /// <summary>The cluster engine: embedded, corosync or auto.</summary>
     public string Engine { get; init; } = "auto";
 
-    /// <summary>Where the embedded engine's nodes are.</summary>
+    /// <summary>The path of the embedded engine's node list.</summary>
     public string NodesFile { get; init; } = Settings.NodesFile.DefaultPath;
 
-    /// <summary>Where the embedded engine's key is.</summary>
+    /// <summary>The path of the embedded engine's cluster key.</summary>
     public string KeyFile { get; init; } = "/etc/ha/cluster.key";
 
-    /// <summary>The embedded engine carries this node. Where nobody said so, a host that has corosync's configuration
-    /// goes on with corosync.</summary>
+    /// <summary>True if the node uses the embedded engine. With <c>auto</c>, a host that has a corosync.conf uses
+    /// corosync.</summary>
     public bool IsEmbedded => Engine == "embedded" || (Engine == "auto" && !File.Exists(CorosyncFile));
 
-    /// <summary>Where the log is.</summary>
+    /// <summary>The directory for persistent state, including the replicated log.</summary>
     public string StateFolder { get; init; } = "/var/lib/ha";
 
-    /// <summary>How many events its history keeps; 0 for no history.</summary>
+    /// <summary>The number of events kept in the history; 0 disables the history.</summary>
     public int HistoryEvents { get; init; } = 100_000;
 
-    /// <summary>The database on a server that keeps it; null for a file in the state folder.</summary>
+    /// <summary>The URL of an external history database; null to use a file in the state directory.</summary>
     public Uri? HistoryDatabase { get; init; }
 
-    /// <summary>Where its password is found.</summary>
+    /// <summary>The secret reference for the history database's password.</summary>
     public string? HistoryPassword { get; init; }
 
-    /// <summary>Where the command line finds the node.</summary>
+    /// <summary>The path of the API socket.</summary>
     public string Socket { get; init; } = "/run/ha/api.sock";
 
-    /// <summary>Where the next program learns what is under way. Beside the folder of the socket: systemd removes that
-    /// one with the unit, unless its file says otherwise.</summary>
+    /// <summary>The directory that records running operations for the next daemon run. It is next to the socket's
+    /// directory, not inside it, because systemd by default removes that directory when the unit stops.</summary>
     public string OperationFolder => $"{Path.GetDirectoryName(Socket) ?? "/run/ha"}-operations";
 
-    /// <summary>What the next program has to know of the watchdog, in a place that only a boot empties.</summary>
+    /// <summary>The file that passes the watchdog's state to the next daemon run. Only a reboot clears it.</summary>
     public string WatchdogRecord => $"{Path.GetDirectoryName(Socket) ?? "/run/ha"}-watchdog";
 
-    /// <summary>OCF_ROOT.</summary>
+    /// <summary>The OCF_ROOT directory.</summary>
     public string OcfRoot { get; init; } = OcfAgents.DefaultRoot;
 
-    /// <summary>Where init scripts are.</summary>
+    /// <summary>The directory of LSB init scripts.</summary>
     public string InitFolder { get; init; } = LsbAgents.DefaultFolder;
 
-    /// <summary>Where run-time state is: systemd is reached there.</summary>
+    /// <summary>The runtime directory, which contains systemd's sockets.</summary>
     public string RunFolder { get; init; } = "/run";
 
-    /// <summary>Where fence agents are.</summary>
+    /// <summary>The directory of fence agents.</summary>
     public string FenceFolder { get; init; } = FenceAgents.DefaultFolder;
 
-    /// <summary>Folder of the helper commands for agents.</summary>
+    /// <summary>The directory of the tools that agents call, such as crm_attribute.</summary>
     public string ToolFolder { get; init; } = "/run/ha/tools";
 
-    /// <summary>Go on although the ring is not encrypted.</summary>
+    /// <summary>True to run even if corosync's traffic is not encrypted.</summary>
     public bool AllowPlaintextRing { get; init; }
 
-    /// <summary>Log messages, too.</summary>
+    /// <summary>True to enable debug logging.</summary>
     public bool Debug { get; init; }
 
-    /// <summary>The <c>akka</c> section of the node's file, as HOCON; empty for none.</summary>
+    /// <summary>The <c>akka</c> section of node.conf as HOCON; empty if there is none.</summary>
     public string Akka { get; init; } = "";
 
-    /// <summary>The watchdog that restarts this host; null for none.</summary>
+    /// <summary>The path of the watchdog device; null if there is none.</summary>
     public string? Watchdog { get; init; }
 
-    /// <summary>Its time.</summary>
+    /// <summary>How long the watchdog may go unfed before it resets the host.</summary>
     public TimeSpan WatchdogTimeout { get; init; } = WatchdogChecks.DefaultTimeout;
 
-    /// <summary>Who may have its metrics.</summary>
+    /// <summary>Where metrics are served or pushed.</summary>
     public MetricsSettings Metrics { get; init; } = new();
 
-    /// <summary>Where its page is served.</summary>
+    /// <summary>The web UI's listen address and certificate.</summary>
     public PageSettings Page { get; init; } = new();
 
-    /// <summary>How long the program waits on its way out while nothing is under way.</summary>
+    /// <summary>How long a clean shutdown waits while no operation is in progress.</summary>
     public TimeSpan LeaveTimeout { get; init; } = TimeSpan.FromMinutes(2);
 
     /// <summary>Returns this node's secret store: files in the state directory, and systemd credentials.</summary>

@@ -8,10 +8,10 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Settings;
 
-/// <summary>/etc/ha/nodes.conf: the nodes of a cluster on the embedded engine, the same on all of them.</summary>
+/// <summary>Reads and writes /etc/ha/nodes.conf, the embedded engine's node list. The file is identical on all
+/// nodes.</summary>
 internal static class NodesFile
 {
-    /// <summary>Where it is.</summary>
     public const string DefaultPath = "/etc/ha/nodes.conf";
 
     private const string Heading =
@@ -21,8 +21,8 @@ internal static class NodesFile
     private static readonly string[] s_keys = ["revision", "port", "heartbeat", "lost-after", "last-id", "nodes"];
     private static readonly string[] s_nodeKeys = ["id", "votes", "addresses"];
 
-    /// <summary>Reads the text of the file.</summary>
-    /// <returns>The list, null when there are errors; and every mistake with its place.</returns>
+    /// <summary>Parses the file's content.</summary>
+    /// <returns>The node list (null if there are errors) and all diagnostics.</returns>
     public static (NodeList? List, IReadOnlyList<Diagnostic> Diagnostics) Read(string file, byte[] bytes)
     {
         var document = HoconDocument.Parse(file, bytes);
@@ -58,7 +58,7 @@ internal static class NodesFile
         return (all.Any(item => item.Severity == Severity.Error) ? null : list, all);
     }
 
-    /// <summary>The text of the file.</summary>
+    /// <summary>Formats a node list as the content of the file.</summary>
     public static string Write(NodeList list)
     {
         var text = new StringBuilder(Heading);
@@ -103,7 +103,7 @@ internal static class NodesFile
             addresses.Select(reading.Address).OfType<IPAddress>().ToValueList());
     }
 
-    // What is wrong is told with its place, all at once.
+    // Reads typed values and collects all errors with their locations.
     private sealed class Reading
     {
         private readonly DiagnosticList _list = new();

@@ -2,15 +2,15 @@ using System.Net;
 
 namespace Ha.Node.Settings;
 
-/// <summary>Where a node's page is served over the network.</summary>
+/// <summary>The settings for serving the web UI over the network.</summary>
 internal sealed record PageSettings
 {
-    /// <summary>The address; null for nowhere.</summary>
+    /// <summary>The listen address; null to disable network access.</summary>
     public IPEndPoint? Listen { get; init; }
 
-    /// <summary>Its certificate in PEM, with those of who signed it; null for one that the node makes itself.</summary>
+    /// <summary>The path of the PEM certificate, including its chain; null to use a self-signed certificate.</summary>
     public string? Certificate { get; init; }
 
-    /// <summary>The certificate's key; null where it is in the same file.</summary>
+    /// <summary>The path of the private key; null if the key is in the certificate file.</summary>
     public string? Key { get; init; }
 }

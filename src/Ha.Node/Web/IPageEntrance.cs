@@ -3,27 +3,30 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Web;
 
-/// <summary>Whom the page lets in.</summary>
+/// <summary>Authenticates users of the web UI.</summary>
 internal interface IPageEntrance
 {
-    /// <summary>Name of the cookie: no two pages on one host take each other's.</summary>
+    /// <summary>The name of the session cookie. It must differ between web UI servers on one host, because cookies are
+    /// not isolated by port.</summary>
     string Cookie { get; }
 
-    /// <summary>Why a request to this host's name is for somebody else; null where it is ours.</summary>
+    /// <summary>Checks the request's Host header. Returns the reason for rejecting it, or null if it is
+    /// accepted.</summary>
     string? Stray(HostString host);
 
-    /// <summary>Who has this credential; null for nobody. One that is good once is used up by it.</summary>
+    /// <summary>Returns the user that the credential belongs to; null if it is invalid. A one-time credential is
+    /// consumed.</summary>
     PageGuest? Take(string credential);
 
-    /// <summary>He may still come in.</summary>
+    /// <summary>True if the signed-in user still has access.</summary>
     bool IsWelcome(PageGuest guest);
 
-    /// <summary>What helps whoever was not let in.</summary>
+    /// <summary>The message for an unauthenticated user, which explains how to get access.</summary>
     string Help { get; }
 }
 
-/// <summary>Somebody who was let in.</summary>
-/// <param name="Name">For the events.</param>
-/// <param name="Role">What he may; whoever stands behind the page may say less.</param>
-/// <param name="Mark">What he was known by.</param>
+/// <summary>A user who is signed in to the web UI.</summary>
+/// <param name="Name">The name to record in events.</param>
+/// <param name="Role">The user's role, which the API behind the web UI may restrict further.</param>
+/// <param name="Mark">The hash of the token used to sign in; empty for a one-time link.</param>
 internal sealed record PageGuest(string Name, AccessRole Role, string Mark);

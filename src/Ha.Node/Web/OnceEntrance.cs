@@ -6,18 +6,18 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Web;
 
-/// <summary>Lets in whoever has the address that `ha web` printed: once, and soon. What he may, the node says.
-/// </summary>
+/// <summary>Authenticates a browser with the short-lived, single-use URL that <c>ha web</c> prints. The daemon decides
+/// the permissions, based on the user who runs <c>ha web</c>.</summary>
 /// <param name="time">The clock.</param>
 internal sealed class OnceEntrance(TimeProvider time) : IPageEntrance
 {
     private readonly long _madeAt = time.GetTimestamp();
     private string? _key = Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(24));
 
-    /// <summary>Where the page is on this host's own address.</summary>
+    /// <summary>The loopback port on which the web UI listens.</summary>
     public int Port { get; set; }
 
-    /// <summary>The whole address.</summary>
+    /// <summary>The complete sign-in URL, including the key.</summary>
     public string Address => $"http://127.0.0.1:{Port}/#key={_key}";
 
     /// <inheritdoc/>

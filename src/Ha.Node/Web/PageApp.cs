@@ -10,17 +10,18 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Ha.Node.Web;
 
-/// <summary>The server of a page: the same before a node's own interface and before a socket.</summary>
+/// <summary>Builds the Kestrel server of the web UI. Used both inside the daemon and by <c>ha web</c>, which proxies to
+/// the daemon's socket.</summary>
 internal static class PageApp
 {
     private static readonly TimeSpan s_endTimeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>Serves the page on this host's own address, before a node's socket.</summary>
-    /// <param name="node">The socket.</param>
-    /// <param name="port">Where; 0 for any that is free.</param>
+    /// <summary>Starts the web UI on the loopback address, as a proxy for the daemon's Unix socket.</summary>
+    /// <param name="node">The client for the daemon's socket.</param>
+    /// <param name="port">The port; 0 for any free port.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="cancel">Ends the start.</param>
-    /// <exception cref="IOException">The port cannot be had.</exception>
+    /// <param name="cancel">Cancels the startup.</param>
+    /// <exception cref="IOException">The port cannot be bound.</exception>
     public static async Task<(WebApplication App, OnceEntrance Entrance)> StartHere(
         NodeClient node, int port, TimeProvider time, CancellationToken cancel)
     {
@@ -41,10 +42,10 @@ internal static class PageApp
         }
     }
 
-    /// <summary>Puts it together.</summary>
-    /// <param name="door">Stands before all.</param>
-    /// <param name="listen">Where.</param>
-    /// <param name="behind">What answers behind the door.</param>
+    /// <summary>Builds the web application.</summary>
+    /// <param name="door">The authentication middleware, which handles every request before the API does.</param>
+    /// <param name="listen">Configures the listen address.</param>
+    /// <param name="behind">Adds the API handlers that run after authentication.</param>
     public static WebApplication Build(
         PageDoor door, Action<KestrelServerOptions> listen, Action<WebApplication> behind)
     {
@@ -56,8 +57,8 @@ internal static class PageApp
             listen(options);
         }).UseShutdownTimeout(s_endTimeout);
         builder.Services.AddRoutingCore();
-        // A state of a thousand resources repeats itself a lot, and telephones are slow. Nothing secret is in the
-        // answers that somebody else could guess piece by piece.
+        // The status of a thousand resources compresses well, which helps on slow mobile links. Compression over TLS is
+        // safe here, because the responses hold no secret that a BREACH-style attack could guess.
         builder.Services.AddResponseCompression(options =>
         {
             options.EnableForHttps = true;

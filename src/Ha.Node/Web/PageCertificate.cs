@@ -9,16 +9,16 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 
 namespace Ha.Node.Web;
 
-/// <summary>What the page shows of itself before a browser trusts it: the certificate that the settings name, read
-/// again when it was renewed, or one that the node made itself once.</summary>
+/// <summary>Provides the web UI's TLS certificate: the configured one, reloaded when its file changes, or a self-signed
+/// one that is generated once.</summary>
 /// <param name="settings">The node's settings.</param>
 /// <param name="time">The clock.</param>
 internal sealed class PageCertificate(NodeSettings settings, TimeProvider time)
 {
-    // A person trusts its fingerprint, and should not have to again.
+    // The validity is long because users accept the fingerprint manually and should not have to repeat that.
     private const int YearsOfOwn = 10;
 
-    // The page and the metrics may begin at the same time.
+    // The web UI and the metrics endpoint may start at the same time, and must not both generate a certificate.
     private static readonly Lock s_making = new();
 
     private readonly Lock _gate = new();
@@ -28,8 +28,8 @@ internal sealed class PageCertificate(NodeSettings settings, TimeProvider time)
 
     private string KeyFile => settings.Page.Key ?? CertificateFile;
 
-    /// <summary>Makes one where none is named and none was made.</summary>
-    /// <exception cref="IOException">It cannot be written.</exception>
+    /// <summary>Generates a self-signed certificate if none is configured and none exists yet.</summary>
+    /// <exception cref="IOException">The file cannot be written.</exception>
     public void Prepare()
     {
         lock (s_making)
@@ -42,7 +42,7 @@ internal sealed class PageCertificate(NodeSettings settings, TimeProvider time)
         }
     }
 
-    /// <summary>How a server shows it: as it is at each connection.</summary>
+    /// <summary>Returns TLS options that use the current certificate for each new connection.</summary>
     public TlsHandshakeCallbackOptions Handshake() => new()
     {
         OnConnection = _ => ValueTask.FromResult(new SslServerAuthenticationOptions
@@ -52,9 +52,10 @@ internal sealed class PageCertificate(NodeSettings settings, TimeProvider time)
         }),
     };
 
-    /// <summary>The certificate as it is now.</summary>
-    /// <exception cref="IOException">It cannot be read.</exception>
-    /// <exception cref="CryptographicException">It is none, or the key is another one's.</exception>
+    /// <summary>Returns the certificate, reloading it if its file has changed.</summary>
+    /// <exception cref="IOException">The file cannot be read.</exception>
+    /// <exception cref="CryptographicException">The file is not a valid certificate, or the key does not
+    /// match.</exception>
     public SslStreamCertificateContext Current()
     {
         lock (_gate)
@@ -72,7 +73,8 @@ internal sealed class PageCertificate(NodeSettings settings, TimeProvider time)
         }
     }
 
-    /// <summary>SHA-256 of the certificate, as browsers show it; null where there is none yet.</summary>
+    /// <summary>Returns the certificate's SHA-256 fingerprint in the format that browsers show; null if there is no
+    /// certificate yet.</summary>
     public string? Fingerprint() => File.Exists(CertificateFile)
         ? string.Join(':', Current().TargetCertificate.GetCertHash(HashAlgorithmName.SHA256).Select(part => part.ToString("X2")))
         : null;

@@ -9,24 +9,26 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Ha.Node.Web;
 
-/// <summary>Stands before everything that the page's address serves: it gives out the page's files, signs browsers in
-/// and out, and lets only their own requests through to the interface.</summary>
-/// <param name="entrance">Whom it lets in.</param>
+/// <summary>The middleware that guards the web UI. It serves the static files, signs browsers in and out, and passes
+/// only authenticated same-origin requests on to the API.</summary>
+/// <param name="entrance">Authenticates users.</param>
 /// <param name="time">The clock.</param>
-/// <param name="log">Hears who was turned away.</param>
+/// <param name="log">Records failed sign-in attempts.</param>
 internal sealed class PageDoor(IPageEntrance entrance, TimeProvider time, AccessLog log)
 {
-    /// <summary>A header that no other site's page can add to a request to us without our leave, which it never gets.
-    /// </summary>
+    /// <summary>The custom header that protects against CSRF. Another origin can send it only after a CORS preflight,
+    /// which this server never approves.</summary>
     public const string OwnHeader = "X-Ha-Page";
 
     private const string SessionPath = "/session";
 
-    // Nothing from anywhere else, nothing inside the page's text, and no text that becomes a part of the page.
+    // The Content Security Policy: same-origin resources only, no inline scripts or styles, and no strings assigned as
+    // HTML (Trusted Types).
     private const string Policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
         + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
 
-    // What the page needs. What agents and other nodes' programs use is for this host alone.
+    // The API paths that the web UI needs. The paths used by agents and other daemons are available only on the local
+    // socket.
     private static readonly string[] s_open =
     [
         "/v1/status", "/v1/why/", "/v1/events", "/v1/settled", "/v1/access", "/v1/act", "/v1/configuration", "/v1/revisions",
@@ -36,7 +38,7 @@ internal sealed class PageDoor(IPageEntrance entrance, TimeProvider time, Access
     private readonly PageSessions _sessions = new(time);
     private readonly SemaphoreSlim _wrong = new(PageLimits.MaxWrongTokensAtOnce);
 
-    /// <summary>Answers a request, or lets it through.</summary>
+    /// <summary>Handles a request, or passes it on to the API if it is authorized.</summary>
     public async Task Pass(HttpContext context, RequestDelegate next)
     {
         var (request, path) = (context.Request, context.Request.Path.Value ?? "/");
@@ -187,7 +189,8 @@ internal sealed class PageDoor(IPageEntrance entrance, TimeProvider time, Access
         MaxAge = PageLimits.IdleTimeout,
     };
 
-    // The interface asks the connection who is there; behind the page that is the guest, whoever connected.
+    // The API reads the caller's identity from the connection items. Replace them, so that the identity is the
+    // signed-in user and not the socket peer.
     private sealed class GuestItems(PageGuest guest) : IConnectionItemsFeature
     {
         public IDictionary<object, object?> Items { get; set; } = new Dictionary<object, object?>

@@ -5,28 +5,29 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Web;
 
-/// <summary>The page's own files. They are a part of the program, and read from it when somebody asks.</summary>
+/// <summary>Serves the web UI's static files, which are embedded resources that are loaded and cached on first
+/// use.</summary>
 internal static class PageFiles
 {
     private const string Folder = "page/";
 
     private static readonly ConcurrentDictionary<string, PageFile> s_read = new(StringComparer.Ordinal);
 
-    /// <summary>Their names.</summary>
+    /// <summary>The names of all static files.</summary>
     public static IReadOnlyList<string> Names { get; } =
     [
         .. typeof(PageFiles).Assembly.GetManifestResourceNames()
             .Where(name => name.StartsWith(Folder, StringComparison.Ordinal)).Select(name => name[Folder.Length..]),
     ];
 
-    /// <summary>Finds a file by the path of a request; null for none.</summary>
+    /// <summary>Returns the file for a request path; null if there is none.</summary>
     public static PageFile? Find(string path)
     {
         var name = path == "/" ? "index.html" : path.TrimStart('/');
         return Names.Contains(name) ? s_read.GetOrAdd(name, Read) : null;
     }
 
-    /// <summary>Answers with a file, or says that the browser has it.</summary>
+    /// <summary>Responds with the file, or with 304 Not Modified if the browser's ETag matches.</summary>
     public static async Task Answer(HttpContext context, PageFile file)
     {
         var (request, response) = (context.Request, context.Response);
@@ -78,9 +79,9 @@ internal static class PageFiles
     }
 }
 
-/// <summary>One of them.</summary>
-/// <param name="Type">Its media type.</param>
-/// <param name="Bytes">As it is.</param>
-/// <param name="Packed">The same for browsers that take Brotli.</param>
-/// <param name="Tag">Another one for another content.</param>
+/// <summary>A static file of the web UI.</summary>
+/// <param name="Type">The media type.</param>
+/// <param name="Bytes">The uncompressed content.</param>
+/// <param name="Packed">The Brotli-compressed content.</param>
+/// <param name="Tag">The ETag, derived from a hash of the content.</param>
 internal sealed record PageFile(string Type, byte[] Bytes, byte[] Packed, string Tag);

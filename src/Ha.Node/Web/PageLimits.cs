@@ -1,30 +1,30 @@
 namespace Ha.Node.Web;
 
-/// <summary>How much the page takes on. What is over a limit is refused at once, in words.</summary>
+/// <summary>The resource limits and timeouts of the web UI.</summary>
 internal static class PageLimits
 {
-    /// <summary>Open connections: a browser has a few.</summary>
+    /// <summary>The maximum number of open connections. Each browser uses a few.</summary>
     public const int MaxConnections = 128;
 
-    /// <summary>Signed-in browsers; the one that was away for longest makes room.</summary>
+    /// <summary>The maximum number of sessions. At the limit, the least recently used session is evicted.</summary>
     public const int MaxSessions = 64;
 
-    /// <summary>Requests of one browser at a time, those that wait for news among them.</summary>
+    /// <summary>The maximum number of concurrent requests of one session, including long polls.</summary>
     public const int MaxRequestsOfSession = 12;
 
-    /// <summary>Longest token or key that is looked at.</summary>
+    /// <summary>The maximum size of a sign-in token or key, in bytes.</summary>
     public const int MaxCredentialBytes = 256;
 
-    /// <summary>Wrong tokens that are answered at a time, each after <see cref="WrongTokenDelay"/>. A right one never
-    /// waits.</summary>
+    /// <summary>The maximum number of failed sign-ins that may be waiting out <see cref="WrongTokenDelay"/> at once.
+    /// Further ones get status 429. A valid token is never delayed.</summary>
     public const int MaxWrongTokensAtOnce = 4;
 
-    /// <summary>What a wrong token costs whoever tries it.</summary>
+    /// <summary>The delay before a failed sign-in is answered, which slows down guessing.</summary>
     public static readonly TimeSpan WrongTokenDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a browser stays signed in without asking for anything.</summary>
+    /// <summary>The time without requests after which a session expires.</summary>
     public static readonly TimeSpan IdleTimeout = TimeSpan.FromHours(12);
 
-    /// <summary>How long an address that `ha web` prints is good, unless it is used before.</summary>
+    /// <summary>How long the one-time URL printed by <c>ha web</c> stays valid.</summary>
     public static readonly TimeSpan KeyTimeout = TimeSpan.FromMinutes(5);
 }

@@ -4,12 +4,12 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Web;
 
-/// <summary>Hands requests on to the node's socket, as the user who runs this program: the node says what he may.
-/// </summary>
-/// <param name="node">The socket.</param>
+/// <summary>Proxies web UI requests to the daemon's Unix socket. The daemon authorizes them as the user who runs <c>ha
+/// web</c>.</summary>
+/// <param name="node">The client for the daemon's socket.</param>
 internal sealed class PagePassage(NodeClient node)
 {
-    /// <summary>Hands one on, and its answer back.</summary>
+    /// <summary>Forwards one request and copies the response back.</summary>
     public async Task Pass(HttpContext context)
     {
         using var request = new HttpRequestMessage(

@@ -6,8 +6,8 @@ using Microsoft.AspNetCore.Hosting;
 
 namespace Ha.Node.Web;
 
-/// <summary>Serves a node's page over the network, by TLS, to whoever has a token. Behind it is the same interface as
-/// on the Unix socket.</summary>
+/// <summary>Serves the web UI from the daemon over HTTPS, with token authentication. It uses the same API routes as the
+/// Unix socket.</summary>
 internal sealed class PageServer : IAsyncDisposable
 {
     private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(10);
@@ -15,12 +15,13 @@ internal sealed class PageServer : IAsyncDisposable
     private readonly CancellationTokenSource _end = new();
     private readonly Task _work;
 
-    /// <summary>Begins. An address or a certificate that is not there yet is tried again until it is.</summary>
-    /// <param name="settings">Where, and with which certificate.</param>
-    /// <param name="routes">What can be asked.</param>
-    /// <param name="access">Hears who was turned away.</param>
+    /// <summary>Starts the server in the background. If the address or the certificate is unavailable, it retries until
+    /// they are available.</summary>
+    /// <param name="settings">The listen address and the certificate.</param>
+    /// <param name="routes">The API routes.</param>
+    /// <param name="access">Records failed sign-in attempts.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="log">Hears, with true for trouble, how that goes.</param>
+    /// <param name="log">Receives status messages. The first argument is true for an error.</param>
     public PageServer(
         NodeSettings settings, ApiRoutes routes, AccessLog access, TimeProvider time, Action<bool, string> log) =>
         _work = Task.Run(() => Serve(settings, routes, access, time, log));
@@ -67,7 +68,7 @@ internal sealed class PageServer : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // The end.
+            // The server is shutting down.
         }
     }
 

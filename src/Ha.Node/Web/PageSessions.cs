@@ -4,14 +4,14 @@ using System.Text;
 
 namespace Ha.Node.Web;
 
-/// <summary>Browsers that are signed in, as long as this program runs.</summary>
+/// <summary>The sessions of signed-in browsers. They are kept in memory and end when the process exits.</summary>
 /// <param name="time">The clock.</param>
 internal sealed class PageSessions(TimeProvider time)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Session> _sessions = new(StringComparer.Ordinal);
 
-    /// <summary>Begins a session, and gives its secret name.</summary>
+    /// <summary>Creates a session and returns its secret ID.</summary>
     public string Begin(PageGuest guest)
     {
         var id = Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(32));
@@ -28,7 +28,8 @@ internal sealed class PageSessions(TimeProvider time)
         return id;
     }
 
-    /// <summary>Whose session it is; null where there is none, or nobody used it for too long.</summary>
+    /// <summary>Returns the session and refreshes its idle timer; null if the ID is unknown or the session has
+    /// expired.</summary>
     public Session? Find(string? id)
     {
         if (id is null)
@@ -55,7 +56,7 @@ internal sealed class PageSessions(TimeProvider time)
         }
     }
 
-    /// <summary>Ends one.</summary>
+    /// <summary>Ends a session, if it exists.</summary>
     public void End(string? id)
     {
         lock (_gate)
@@ -64,21 +65,22 @@ internal sealed class PageSessions(TimeProvider time)
         }
     }
 
-    // Looked up by its hash: how long that takes says nothing about the names of others.
+    // Sessions are keyed by a hash of the ID, so that lookup timing reveals nothing about valid IDs.
     private static string KeyOf(string id) => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(id)));
 
-    /// <summary>One browser.</summary>
+    /// <summary>The session of one browser.</summary>
     internal sealed class Session(PageGuest guest)
     {
         private int _open;
 
-        /// <summary>Who uses it.</summary>
+        /// <summary>The signed-in user.</summary>
         public PageGuest Guest => guest;
 
-        /// <summary>When it was last used.</summary>
+        /// <summary>The monotonic timestamp of the last use.</summary>
         public long UsedAt { get; set; }
 
-        /// <summary>Begins a request; false where there are too many.</summary>
+        /// <summary>Counts the start of a request. Returns false if the session has too many concurrent
+        /// requests.</summary>
         public bool Enter()
         {
             if (Interlocked.Increment(ref _open) <= PageLimits.MaxRequestsOfSession)
@@ -90,7 +92,7 @@ internal sealed class PageSessions(TimeProvider time)
             return false;
         }
 
-        /// <summary>Ends one.</summary>
+        /// <summary>Counts the end of a request.</summary>
         public void Leave() => Interlocked.Decrement(ref _open);
     }
 }

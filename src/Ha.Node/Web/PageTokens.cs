@@ -7,14 +7,14 @@ using Ha.Node.Api;
 
 namespace Ha.Node.Web;
 
-/// <summary>Who may sign in to the page of this host. The file has a hash of each token, never the token.</summary>
-/// <param name="path">The file.</param>
+/// <summary>Stores the access tokens for this host's web UI. The file holds only a hash of each token.</summary>
+/// <param name="path">The path of the token file.</param>
 internal sealed class PageTokens(string path)
 {
-    /// <summary>How many there may be.</summary>
+    /// <summary>The maximum number of tokens.</summary>
     public const int Most = 1000;
 
-    // Those of Crockford: none is taken for another, on paper or by telephone.
+    // Crockford's Base32 alphabet, which omits characters that are easily confused.
     private const string Letters = "0123456789abcdefghjkmnpqrstvwxyz";
     private const int LettersOfGroup = 5;
     private const int Groups = 5;
@@ -22,14 +22,15 @@ internal sealed class PageTokens(string path)
     private readonly Lock _gate = new();
     private (DateTime WrittenAt, IReadOnlyList<PageToken> Tokens) _read = (DateTime.MinValue, []);
 
-    /// <summary>The file in a node's state folder.</summary>
+    /// <summary>Returns the store in a node's state directory.</summary>
     public static PageTokens Of(string stateFolder) => new(Path.Combine(stateFolder, "page-tokens.json"));
 
-    /// <summary>Makes a token: 125 random bits, in groups that people can type.</summary>
+    /// <summary>Generates a token of 125 random bits, in dash-separated groups that are easy to type.</summary>
     public static string Make() => string.Join('-', Enumerable.Range(0, Groups).Select(_ => string.Concat(
         Enumerable.Range(0, LettersOfGroup).Select(_ => Letters[RandomNumberGenerator.GetInt32(Letters.Length)]))));
 
-    /// <summary>A token as it was made, however it was typed; null where it cannot be one.</summary>
+    /// <summary>Returns the canonical form of a typed token, ignoring case, separators and look-alike characters; null
+    /// if the text is not a well-formed token.</summary>
     public static string? Read(string typed)
     {
         var plain = typed.Where(letter => !char.IsWhiteSpace(letter) && letter != '-')
@@ -41,9 +42,9 @@ internal sealed class PageTokens(string path)
             : null;
     }
 
-    /// <summary>All of them, by name. The file is read again when it has changed.</summary>
+    /// <summary>Returns all tokens, sorted by name. The file is reloaded if it has changed.</summary>
     /// <exception cref="IOException">The file cannot be read.</exception>
-    /// <exception cref="UnauthorizedAccessException">The same.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access to the file is denied.</exception>
     public IReadOnlyList<PageToken> All()
     {
         lock (_gate)
@@ -62,22 +63,22 @@ internal sealed class PageTokens(string path)
         }
     }
 
-    /// <summary>Whose token it is; null for nobody's, and for one whose time is over.</summary>
+    /// <summary>Returns the entry for a typed token; null if the token is unknown or expired.</summary>
     public PageToken? Find(string typed, DateTimeOffset now) =>
         Read(typed) is { } token ? ByMark(MarkOf(token), now) : null;
 
-    /// <summary>The same by what the file knows of it.</summary>
+    /// <summary>Returns the entry with the given hash; null if it is unknown or expired.</summary>
     public PageToken? ByMark(string mark, DateTimeOffset now) =>
         All().FirstOrDefault(token => token.Until > now && CryptographicOperations.FixedTimeEquals(
             Encoding.UTF8.GetBytes(token.Hash), Encoding.UTF8.GetBytes(mark)));
 
-    /// <summary>What the file knows of a token. It is as good as random, so that a plain hash cannot be undone.
-    /// </summary>
+    /// <summary>Returns the SHA-256 hash that is stored for a token. Tokens are random, so no salt or key stretching is
+    /// needed.</summary>
     public static string MarkOf(string token) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(token)));
 
-    /// <summary>Writes the file.</summary>
-    /// <returns>Empty, or why it could not be written.</returns>
+    /// <summary>Writes the token file.</summary>
+    /// <returns>An error message; empty on success.</returns>
     public string Write(IEnumerable<PageToken> tokens) => PrivateFile.Write(
         path, JsonSerializer.SerializeToUtf8Bytes(
             tokens.OrderBy(token => token.Name, StringComparer.Ordinal).ToArray(), TokenJson.Default.PageTokenArray));
@@ -95,11 +96,11 @@ internal sealed class PageTokens(string path)
     }
 }
 
-/// <summary>One token.</summary>
-/// <param name="Name">Whose it is.</param>
-/// <param name="Role">What he may.</param>
-/// <param name="Hash">What it is known by.</param>
-/// <param name="Until">Until when it is good.</param>
+/// <summary>A stored access token for the web UI.</summary>
+/// <param name="Name">The name of the token's holder.</param>
+/// <param name="Role">The role that the token grants.</param>
+/// <param name="Hash">The SHA-256 hash of the token.</param>
+/// <param name="Until">The expiry time.</param>
 internal sealed record PageToken(string Name, AccessRole Role, string Hash, DateTimeOffset Until);
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, WriteIndented = true, UseStringEnumConverter = true)]

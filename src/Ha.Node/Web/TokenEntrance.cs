@@ -2,21 +2,22 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Web;
 
-/// <summary>Lets in whoever has a token of this host, for as long as the token is good.</summary>
-/// <param name="tokens">The tokens.</param>
+/// <summary>Authenticates web UI users with this host's access tokens. A session ends when its token expires or is
+/// removed.</summary>
+/// <param name="tokens">The token store.</param>
 /// <param name="time">The clock.</param>
-/// <param name="warn">Hears that they cannot be read.</param>
+/// <param name="warn">Called if the token file cannot be read.</param>
 internal sealed class TokenEntrance(PageTokens tokens, TimeProvider time, Action<string> warn) : IPageEntrance
 {
     /// <inheritdoc/>
-    // Browsers take a cookie of such a name over TLS alone, and from this host alone.
+    // Browsers accept a cookie with the __Host- prefix only over TLS, and bind it to this exact host.
     public string Cookie => "__Host-ha";
 
     /// <inheritdoc/>
     public string Help => "this needs a token of this host; its root can make one: ha token add NAME --role viewer";
 
     /// <inheritdoc/>
-    // A host has many names, and the certificate says which are right.
+    // Accept any Host header: a host can have many names, and the browser checks the name against the certificate.
     public string? Stray(HostString host) => null;
 
     /// <inheritdoc/>

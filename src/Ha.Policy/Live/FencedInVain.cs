@@ -3,21 +3,24 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Live;
 
-/// <summary>A node that is fenced since something failed there, comes back, and fails in the same way before anything
-/// of it has run: fencing it once more would go on for ever, and take along whatever else runs there. It is left alone,
-/// and what failed is blocked until a person has seen to it.</summary>
+/// <summary>Detects a fencing loop: a node is fenced because a resource failed there, rejoins, and the resource fails
+/// again before it has run. Further fencing would repeat forever and disrupt the node's other resources each time. The
+/// node is therefore not fenced again, and the failed resource is blocked until an administrator intervenes.</summary>
 internal static class FencedInVain
 {
-    /// <summary>Fencings in a row that a node gets for such failures: the first may have been bad luck.</summary>
+    /// <summary>The number of consecutive fencings allowed for such failures. It is more than one because the first
+    /// failure may have been transient.</summary>
     public const int Limit = 2;
 
-    /// <summary>Part of the reason of each fencing that a failed operation asks for.</summary>
+    /// <summary>Text contained in the reason of every fencing that a failed operation causes.</summary>
     public const string FailedThere = " failed there";
 
-    /// <summary>What fails so soon after a fencing fails for the same reason as before it.</summary>
+    /// <summary>A failure within this many seconds after a fencing is assumed to have the same cause as the failure
+    /// before it.</summary>
     private const long SoonSeconds = 600;
 
-    /// <summary>True where fencing the node has not helped, and will not.</summary>
+    /// <summary>Returns true if the node has already been fenced <see cref="Limit"/> times in a row without curing the
+    /// failure.</summary>
     public static bool Is(PolicyRun run, PolicyResource resource, PolicyNode node)
     {
         if (!run.IsLive || node.State is not { } state || FailedAt(state, resource.HistoryId) is not { } next)
@@ -46,12 +49,14 @@ internal static class FencedInVain
         return count >= Limit;
     }
 
-    // A request that no device carried out changed nothing: it is repeated.
+    // Counts only fencings after which the node restarted or rejoined. A request that no device carried out changed
+    // nothing and is retried.
     private static bool CameBack(FencingRecord record) =>
         record.State == FencingState.Succeeded
         || (record.State == FencingState.Failed && record.Error == FencingRecord.JoinedAgain);
 
-    // When it failed last; null where it has been watched since the node came back, and so has run.
+    // Returns the time of the resource's last operation on the node. Returns null if a recurring monitor is recorded,
+    // because the resource has then run since the node rejoined.
     private static long? FailedAt(NodeState state, string resourceId)
     {
         long? last = null;

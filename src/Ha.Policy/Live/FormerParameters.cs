@@ -5,12 +5,12 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Live;
 
-/// <summary>The parameters that something was started with, as far as they are known: it is stopped with them, though
-/// the configuration has others by now.</summary>
+/// <summary>Finds the parameters that a resource was started with, if they are still known, so that it is stopped with
+/// them even after the configuration has changed.</summary>
 internal static class FormerParameters
 {
-    /// <summary>Parameters of the state whose digest the history has; null where that is today's, or is not known.
-    /// </summary>
+    /// <summary>Returns the earlier parameters that match the digest in the operation history; null if the digest
+    /// matches the current parameters or no known earlier ones.</summary>
     public static IReadOnlyDictionary<string, string>? Of(PolicyRun run, PolicyResource resource, PolicyNode node)
     {
         if (run.Cib.Status.Former.IsEmpty || StartDigest(resource, node) is not { } digest

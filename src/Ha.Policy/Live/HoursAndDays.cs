@@ -2,15 +2,14 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Policy.Live;
 
-/// <summary>Rules on hours, weekdays and the like, which hold again and again. Pacemaker plans anew every quarter of an
-/// hour for them; here that is done at each full minute, so that they act when they say, and only where there are any.
-/// </summary>
+/// <summary>Schedules replanning for rules with a date specification (hours, weekdays and so on), whose result changes
+/// periodically. Pacemaker replans every 15 minutes for such rules. This cluster replans at every full minute so that
+/// they take effect on time, but only if the configuration has any.</summary>
 internal static class HoursAndDays
 {
     private const int Minute = 60;
 
-    /// <summary>Seconds since 1970 at which one of them may hold or not hold any more; null where there are none.
-    /// </summary>
+    /// <summary>Returns the Unix time of the next full minute; null if no rule has a date specification.</summary>
     public static long? NextLook(Configuration configuration, long now) =>
         RulesOf(configuration).Any(IsOne) ? ((now / Minute) + 1) * Minute : null;
 

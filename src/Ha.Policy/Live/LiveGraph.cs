@@ -8,7 +8,7 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Live;
 
-/// <summary>Makes the graph that a running cluster carries out from the scheduler's run.</summary>
+/// <summary>Converts a scheduler run into the transition graph that a running cluster executes.</summary>
 internal static class LiveGraph
 {
     private const string MetaPrefix = "CRM_meta_";
@@ -85,7 +85,8 @@ internal static class LiveGraph
             };
         }
 
-        // A node that stops leaves by itself, when nothing runs there any more.
+        // Shutdown becomes a pseudo-action: a node that is shutting down leaves by itself once its resources have
+        // stopped.
         if (action.IsPseudo || action.Resource is not { } resource || action.Node is not { } node
             || action.Is(Tasks.Shutdown) || IsNeedlessDemotion(action, resource, status, node.Name))
         {
@@ -113,8 +114,8 @@ internal static class LiveGraph
         return WithSettings(run, action, resource, node, known, attributes);
     }
 
-    // What is left of a clone that was removed is one resource on many nodes, with one role: each plan would demote it
-    // on all of them anew, until the one that was promoted is through.
+    // A removed clone appears as one resource with a single role on many nodes. Without this check, every plan would
+    // demote it again on all of them until the promoted instance has been demoted.
     private static bool IsNeedlessDemotion(PolicyAction action, PolicyResource resource, Status status, string node) =>
         resource.IsRemoved && action.Is(Tasks.Demote)
         && status.Find(node)?.History.FirstOrDefault(history => history.ResourceId == resource.HistoryId) is { } own

@@ -4,8 +4,9 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Live;
 
-/// <summary>What must not begin yet, beside what waits for another action of the graph: operations of a resource that
-/// has one under way there, and starts of what may run where nobody can look.</summary>
+/// <summary>Determines which actions must be held although the graph's ordering would let them run. Examples: the
+/// resource already has an operation in progress on the node, or it may be active on a node that has not been
+/// probed.</summary>
 internal sealed class LiveHolds
 {
     private readonly Dictionary<(string Resource, string Node), HistoryEntry> _underWay = [];
@@ -20,7 +21,8 @@ internal sealed class LiveHolds
         _run = run;
         foreach (var action in run.Actions)
         {
-            // What is planned to be looked for, or is being looked for: an action of either is in the run.
+            // Find recently joined nodes that are still probing. Planned and running probes both appear as actions in
+            // the run.
             if (action is { IntervalMs: 0, IsOptional: false, IsRunnable: true, Node: { State: { } seen } looked }
                 && action.Is(Tasks.Monitor) && run.Now < seen.ProcessSince + LiveInput.ProgramGraceSeconds)
             {
@@ -48,11 +50,11 @@ internal sealed class LiveHolds
         }
     }
 
-    /// <summary>The operation of a resource (by its id in histories) that is under way on a node; null for none.
-    /// </summary>
+    /// <summary>Returns the operation in progress for a resource (given by its history ID) on a node; null if there is
+    /// none.</summary>
     public HistoryEntry? UnderWay(string resource, string node) => _underWay.GetValueOrDefault((resource, node));
 
-    /// <summary>Why an action must wait; an empty code when it need not.</summary>
+    /// <summary>Returns why an action must wait. The code is empty if it need not wait.</summary>
     public Why Of(PolicyAction action)
     {
         if (action.IsPseudo || action.Resource is not { } resource || action.Node is not { } node)
@@ -74,8 +76,8 @@ internal sealed class LiveHolds
         if ((action.Is(Tasks.Stop) || action.Is(Tasks.Demote)) && resource.ActiveOn.Count == 1
             && _looking.Contains(node))
         {
-            // A program that is new finds one thing after the other, and what it has not found yet may be what this
-            // one rests on.
+            // A newly started daemon probes resources one after another. A resource that has not been probed yet may be
+            // one that this resource depends on.
             return new Why(Cause.WaitsForProbe, $"not all is known yet of what runs on {node.Name}");
         }
 
@@ -94,8 +96,8 @@ internal sealed class LiveHolds
             : new Why(Cause.None, "");
     }
 
-    // Where an instance was not looked for yet, it may be promoted: a start waits for looks by itself, a promotion of
-    // what is started does not.
+    // Returns a node where the resource has not been probed yet and so might already be promoted. Starts are ordered
+    // after probes anyway, but the promotion of a running instance is not.
     private PolicyNode? NotLookedAt(PolicyResource resource)
     {
         if (!_run.Options.IsProbing)
@@ -117,8 +119,9 @@ internal sealed class LiveHolds
         return null;
     }
 
-    // An instance that nobody can demote now still counts. Of orderings that is no matter: that one is demoted before
-    // another is promoted is only an order, and holds only while both happen.
+    // Returns a pending node whose promoted instance would make the clone exceed promoted-max. That instance cannot be
+    // demoted at the moment but still counts. Ordering does not cover this case, because "demote before promote"
+    // applies only if both actions are scheduled.
     private static PolicyNode? PromotedOutOfReach(PolicyResource resource)
     {
         var clone = resource.Parent;

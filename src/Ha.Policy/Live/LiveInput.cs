@@ -7,19 +7,19 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Live;
 
-/// <summary>The information base of a running cluster in the words of the scheduler: what our cluster knows better or
-/// keeps in another way than Pacemaker's is said as Pacemaker would have it. Order is taken out, so that the same facts
-/// give the same plan in whatever order they came in.</summary>
+/// <summary>Translates the CIB of a running cluster into the scheduler's input. State that this cluster stores
+/// differently from Pacemaker is expressed in Pacemaker's form. Lists are sorted, so the same state gives the same plan
+/// regardless of the order in which changes arrived.</summary>
 internal static class LiveInput
 {
-    /// <summary>How long a host whose engine lives may be without our program before it counts as lost: long enough
-    /// for a restart, which stops nothing.</summary>
+    /// <summary>How long a node may stay in the membership without its daemon before it counts as failed. This is long
+    /// enough for a daemon restart, which stops no resources.</summary>
     public const int ProgramGraceSeconds = 20;
 
     private const string Shutdown = "shutdown";
     private const string FailureRecord = "_last_failure_0";
 
-    /// <summary>The same facts, for <see cref="Scheduler"/>.</summary>
+    /// <summary>Returns the CIB in the form that <see cref="Scheduler"/> expects.</summary>
     public static Cib Of(Cib cib, long now)
     {
         var isStartupFencing = IsStartupFencing(cib.Configuration);
@@ -42,7 +42,8 @@ internal static class LiveInput
                 Properties = WatchdogPromise.Asked(cib.Configuration) is null
                     ? cib.Configuration.Properties : cib.Configuration.Properties.Add(Watchdogs(cib)),
             },
-            // Who plans here had quorum once: losing it is no state from which the cluster began.
+            // A coordinator that plans has had quorum before, so a lack of quorum is a loss of quorum and not the
+            // initial state.
             ImportedAttributes = cib.ImportedAttributes.SetItem("no-quorum-panic", "1"),
             Status = cib.Status with
             {
@@ -53,28 +54,28 @@ internal static class LiveInput
         };
     }
 
-    // Pacemaker notes whether there are watchdogs; here the nodes say it themselves. One is enough for what runs to be
-    // started: a node without one stays unclean when it is lost.
+    // Derives Pacemaker's have-watchdog property from what the nodes report. One node with a watchdog is enough to let
+    // resources start; a node without one stays unclean if it fails.
     private static AttributeSet Watchdogs(Cib cib)
     {
         var isThere = cib.Status.Nodes.Any(state => WatchdogPromise.Of(state) is not null);
         return new AttributeSet
         {
-            // What stands there wins over a file that says otherwise.
+            // The bootstrap ID gives this set precedence over a conflicting value in the configuration file.
             Id = AttributeSets.BootstrapId,
             Score = Score.Infinity,
             Values = [new NameValue("have-watchdog", isThere ? "true" : "false")],
         };
     }
 
-    /// <summary>At which second a host without a program counts as lost; null for a host that has one, or is gone.
-    /// </summary>
+    /// <summary>Returns the Unix time at which a member without a daemon counts as failed; null if the daemon is up or
+    /// the node is not a member.</summary>
     public static long? GraceEndsAt(NodeState state) =>
         state is { IsMember: true, IsProcessUp: not true, Expected: "member", ProcessSince: > 0 }
             ? state.ProcessSince + ProgramGraceSeconds
             : null;
 
-    // The program of a member is gone, or it has not spoken yet: for a while it is on its way.
+    // A member whose daemon has exited or has not reported yet is treated as pending during the grace period.
     private static NodeState? NodeOf(NodeState state, Node? configured, bool isStartupFencing, long now)
     {
         if (state is { Expected: null, IsMember: not true })
@@ -90,7 +91,7 @@ internal static class LiveInput
             : read;
     }
 
-    // What agents measured is kept among the attributes; what lasts until the node leaves wins.
+    // Capacities that agents measured are stored as node attributes. Transient attributes override permanent ones.
     private static ValueList<AttributeSet> CapacitiesOf(NodeState state, Node? configured)
     {
         var measured = new Dictionary<string, NameValue>(StringComparer.Ordinal);
@@ -118,8 +119,8 @@ internal static class LiveInput
             });
     }
 
-    // Who said that it is stopping, and is gone before it had stopped everything, has not left: what it left behind may
-    // run, unless hands are off it anyway.
+    // A node that began to shut down but disappeared before stopping all its resources did not shut down cleanly: they
+    // may still be running. Unmanaged resources do not count.
     private static NodeState LeftBehind(Cib cib, NodeState state) =>
         state is { IsMember: true, IsProcessUp: true } || !IsStopping(state)
         || !ActivityChecks.MayRun(state).Any(id => !HandsOffChecks.IsUnmanaged(cib, id, state.Name))
@@ -149,8 +150,9 @@ internal static class LiveInput
         return false;
     }
 
-    // A member that a person wants fenced stops everything by itself: what it has stopped goes elsewhere in the order
-    // of its constraints, together with what still runs there.
+    // True if fencing is pending for an online member, as after a manual request. Such a node stops its resources by
+    // itself. Marking it for fencing lets the stopped resources and the running ones fail over together, in constraint
+    // order.
     private static bool IsToBeFenced(Cib cib, NodeState state)
     {
         if (state is not { IsMember: true, IsProcessUp: true })
@@ -198,7 +200,7 @@ internal static class LiveInput
         return known.ToValueList();
     }
 
-    // The record of a failure counts as long as its fail count does.
+    // A failure entry in the history is ignored once its fail count has been cleared.
     private static bool IsForgotten(NodeState state, string resourceId, HistoryEntry entry)
     {
         if (!entry.Id.EndsWith(FailureRecord, StringComparison.Ordinal))
@@ -230,7 +232,8 @@ internal static class LiveInput
         constraints.AddRange(cib.Configuration.Constraints);
         foreach (var move in cib.Status.Moves)
         {
-            // Of what can be promoted the promoted role moves: the instances are where they can be anyway.
+            // For a promotable clone, a move applies to the promoted role, because the instances already run wherever
+            // they can.
             var role = MovesByRole(cib.Configuration, move.ResourceId) ? "Promoted" : null;
             foreach (var (node, score) in move.ToNode is { } to
                 ? [(to, "INFINITY")]

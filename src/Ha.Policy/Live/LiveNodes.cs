@@ -4,7 +4,7 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Live;
 
-/// <summary>The nodes of a running cluster as the run has them.</summary>
+/// <summary>Reports the state of a running cluster's nodes from a scheduler run.</summary>
 internal static class LiveNodes
 {
     public static ValueList<NodePlan> Of(PolicyRun run) => run.Nodes

@@ -5,14 +5,15 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Live;
 
-/// <summary>The primitives of a running cluster as the run has them: instances of a clone stand together under the id
-/// of their element.</summary>
+/// <summary>Reports a running cluster's primitives from a scheduler run. The instances of a clone are combined under
+/// the primitive's configured ID.</summary>
 internal static class LiveResources
 {
-    /// <summary>All primitives, as the configuration has them; then those that left it.</summary>
+    /// <summary>Returns all primitives in configuration order, followed by those that were removed from the
+    /// configuration.</summary>
     /// <param name="run">The finished run.</param>
-    /// <param name="holds">What must not begin yet.</param>
-    /// <param name="report">Causes and parts of scores; null where nobody wants them.</param>
+    /// <param name="holds">The held actions and the operations in progress.</param>
+    /// <param name="report">Causes and score contributions; null if they were not requested.</param>
     public static ValueList<ResourcePlan> Of(PolicyRun run, LiveHolds holds, SchedulerReport? report)
     {
         var instances = new Dictionary<string, List<PolicyResource>>(StringComparer.Ordinal);
@@ -89,7 +90,7 @@ internal static class LiveResources
         };
     }
 
-    // Of several instances the first that does not run as wanted speaks for all.
+    // The combined entry takes its cause from the first instance that is not running as configured.
     private static ResourcePlan Whole(string id, List<ResourcePlan> parts)
     {
         var first = parts.Find(part => part.Code.Length > 0 && part.IsWanted) ?? parts.FirstOrDefault();

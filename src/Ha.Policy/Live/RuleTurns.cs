@@ -4,24 +4,26 @@ using Ha.Policy.Scheduling.Placement;
 
 namespace Ha.Policy.Live;
 
-/// <summary>A rule that turns by itself.</summary>
-/// <param name="At">Seconds since 1970.</param>
-/// <param name="Id">The constraint, or the block of attributes, that has the rule.</param>
-/// <param name="Holds">Whether it holds from then on.</param>
-/// <param name="Origin">Where it was written.</param>
+/// <summary>A future change in the result of a time-based rule.</summary>
+/// <param name="At">Unix time of the change, in seconds.</param>
+/// <param name="Id">The constraint or attribute set that contains the rule.</param>
+/// <param name="Holds">The rule's result from that time on.</param>
+/// <param name="Origin">Where the rule is defined in the configuration.</param>
 public sealed record RuleTurn(long At, string Id, bool Holds, Origin Origin);
 
-/// <summary>When rules of time next say something else. Pure.</summary>
+/// <summary>Finds the next time at which a time-based rule changes its result. Has no side effects.</summary>
 public static class RuleTurns
 {
     private const int Minute = 60;
     private const int Hour = 60 * Minute;
 
-    // Rules of minutes are looked at for a month, of hours for five years, and of days for a century.
+    // Limits the search to about a month in steps of minutes, five years in steps of hours, or a century in steps of
+    // days.
     private const int MostSteps = 45_000;
 
-    /// <summary>The next turn of a rule that concerns a resource, what is in it or what it is in: of its constraints,
-    /// its own attributes, the defaults, the cluster's options and its nodes'. Null where none turns soon.</summary>
+    /// <summary>Returns the next change of a rule that affects a resource, its ancestors or its descendants. Searches
+    /// their constraints and attribute sets, the defaults, the cluster options and the node attributes. Returns null if
+    /// no rule changes within the search limit.</summary>
     public static RuleTurn? Next(Cib cib, string resource, long now)
     {
         var configuration = cib.Configuration;
@@ -46,7 +48,7 @@ public static class RuleTurns
         return next;
     }
 
-    // The resource with what is above it and in it: not its neighbours in a group.
+    // Returns the resource with its ancestors and descendants, but not its siblings in a group.
     private static IEnumerable<string> Related(Resource top, string resource) => ResourceTree.Of(top)
         .Where(one => ResourceTree.Of(one).Any(part => part.Id == resource)
             || ResourceTree.Of(top).First(part => part.Id == resource) is var named
@@ -86,7 +88,8 @@ public static class RuleTurns
         where T : RuleExpression =>
         expression is T || (expression is Rule rule && rule.Expressions.Any(Has<T>));
 
-    // The coordinator looks at such rules at each full minute, so seconds count as minutes here.
+    // The coordinator evaluates date specifications only at each full minute, so a range of seconds also gets a step of
+    // one minute.
     private static int? StepOf(RuleExpression expression) => expression switch
     {
         Rule rule => rule.Expressions.Select(StepOf).Min(),
@@ -139,7 +142,8 @@ public static class RuleTurns
         return (holds, changesAt);
     }
 
-    // One for each node where the rule looks at nodes, and for each operation and agent where it looks at these.
+    // Builds one rule input for each combination of node, primitive and operation. Nodes and operations are varied only
+    // if the rule refers to them.
     private static List<RuleInput> Scenes(Cib cib, Rule rule, IReadOnlyList<Primitive> resources)
     {
         var looksAtOperation = Has<OperationExpression>(rule);

@@ -2,17 +2,17 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Policy.Rules;
 
-/// <summary>Blocks of names and values, put together: rules, scores, precedence.</summary>
+/// <summary>Merges attribute sets (blocks of name-value pairs) according to their rules and precedence.</summary>
 public static class AttributeSets
 {
-    /// <summary>The block of cluster options that comes before all others.</summary>
+    /// <summary>The ID of the set of cluster options that takes precedence over all others.</summary>
     public const string BootstrapId = "cib-bootstrap-options";
 
-    /// <summary>The names and values that hold, each with its origin, sorted by name.</summary>
-    /// <param name="sets">The blocks of one owner, in the order written.</param>
-    /// <param name="input">What the rules may look at.</param>
-    /// <param name="changesAt">When that may change, in seconds since 1970; null for never.</param>
-    /// <param name="firstId">Id of a block that comes first whatever its score; null for none.</param>
+    /// <summary>Returns the effective values, each with its origin, sorted by name.</summary>
+    /// <param name="sets">The attribute sets of one object, in configuration order.</param>
+    /// <param name="input">The input for evaluating the sets' rules.</param>
+    /// <param name="changesAt">The Unix time at which the result may change; null for never.</param>
+    /// <param name="firstId">The ID of a set that takes precedence regardless of its score, or null.</param>
     public static ValueMap<NameValue> Unpack(
         ValueList<AttributeSet> sets, in RuleInput input, out long? changesAt, string? firstId = null)
     {
@@ -22,8 +22,8 @@ public static class AttributeSets
         return table.ToMap();
     }
 
-    /// <summary>The blocks in the order of their precedence: the named one, then by score, then the last written.
-    /// </summary>
+    /// <summary>Returns the sets in order of precedence: the set with <paramref name="firstId"/>, then by descending
+    /// score, then in reverse configuration order.</summary>
     public static IEnumerable<AttributeSet> InOrder(ValueList<AttributeSet> sets, string? firstId = null) =>
         sets.Reverse()
             .OrderByDescending(set => firstId is not null && set.Id == firstId)

@@ -2,31 +2,31 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Policy.Rules;
 
-/// <summary>Names and values, collected from the blocks of one owner after the other: what is there already wins. For
-/// use inside of a stage.</summary>
+/// <summary>A mutable table that collects name-value pairs from attribute sets. The first value added for a name wins.
+/// Intended for use within one scheduler stage.</summary>
 public sealed class AttributeTable
 {
     private const string RemovingValue = "#default";
     private readonly Dictionary<string, NameValue> _values = new(StringComparer.Ordinal);
 
-    /// <summary>When a rule among the blocks may come out differently, in seconds since 1970; null for never.</summary>
+    /// <summary>The Unix time at which a rule of one of the sets may change its result; null for never.</summary>
     public long? ChangesAt { get; private set; }
 
-    /// <summary>How many names there are.</summary>
+    /// <summary>The number of names in the table.</summary>
     public int Count => _values.Count;
 
-    /// <summary>Value of a name; null for none.</summary>
+    /// <summary>The value for a name; null if it is not set.</summary>
     public string? this[string name] => _values.TryGetValue(name, out var pair) ? pair.Value : null;
 
-    /// <summary>Name, value and origin; null for none.</summary>
+    /// <summary>Returns the pair for a name, with its origin; null if it is not set.</summary>
     public NameValue? Find(string name) => _values.TryGetValue(name, out var pair) ? pair : null;
 
-    /// <summary>Adds what is not there yet. Blocks with a higher score come first; among equals the block that was
-    /// written last, as in Pacemaker (so a primitive's own block comes before its template's).</summary>
-    /// <param name="sets">The owner's blocks, in the order written.</param>
-    /// <param name="input">What the rules may look at.</param>
-    /// <param name="firstId">Id of a block that comes first whatever its score; null for none. That of the cluster
-    /// options is <see cref="AttributeSets.BootstrapId"/>.</param>
+    /// <summary>Adds the values for names that are not set yet. Sets with a higher score take precedence. Among equal
+    /// scores the last set wins, as in Pacemaker, so a primitive's own set overrides its template's.</summary>
+    /// <param name="sets">The attribute sets of one object, in configuration order.</param>
+    /// <param name="input">The input for evaluating the sets' rules.</param>
+    /// <param name="firstId">The ID of a set that takes precedence regardless of its score, or null. For cluster
+    /// options it is <see cref="AttributeSets.BootstrapId"/>.</param>
     public void Add(ValueList<AttributeSet> sets, in RuleInput input, string? firstId = null)
     {
         switch (sets.Count)
@@ -46,7 +46,7 @@ public sealed class AttributeTable
         }
     }
 
-    /// <summary>Adds a value if the name has none yet.</summary>
+    /// <summary>Adds a value if the name is not set yet. The value <c>#default</c> removes the name instead.</summary>
     public void Add(NameValue pair)
     {
         if (pair.Value is null)
@@ -64,7 +64,8 @@ public sealed class AttributeTable
         }
     }
 
-    /// <summary>Sets values over those that are there: transient node attributes over permanent ones.</summary>
+    /// <summary>Adds values and replaces existing ones. Used to let transient node attributes override permanent
+    /// ones.</summary>
     public void Overwrite(ValueList<AttributeSet> sets, in RuleInput input)
     {
         var over = new AttributeTable();
@@ -76,13 +77,13 @@ public sealed class AttributeTable
         }
     }
 
-    /// <summary>Sets one value over the one that is there.</summary>
+    /// <summary>Sets one value, replacing any existing value.</summary>
     public void Overwrite(NameValue pair) => _values[pair.Name] = pair;
 
-    /// <summary>Names, values and origins, sorted by name.</summary>
+    /// <summary>Returns the pairs with their origins, sorted by name.</summary>
     public ValueMap<NameValue> ToMap() => ValueMap<NameValue>.Of(_values);
 
-    /// <summary>Names and values, sorted by name.</summary>
+    /// <summary>Returns the names and values, sorted by name.</summary>
     public ValueMap<string> ToTextMap() =>
         ValueMap<string>.Of(_values.Select(item => KeyValuePair.Create(item.Key, item.Value.Value!)));
 

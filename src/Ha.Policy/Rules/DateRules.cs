@@ -3,7 +3,7 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Policy.Rules;
 
-/// <summary>Whether date expressions hold, and when that changes.</summary>
+/// <summary>Evaluates the date expressions of rules, and determines when their result changes.</summary>
 internal static class DateRules
 {
     private static readonly RuleOutcome s_never = new(false, null);
@@ -42,7 +42,7 @@ internal static class DateRules
             return new RuleOutcome(false, begins.EpochSeconds);
         }
 
-        // The last second of the range is part of it.
+        // The range includes its last second.
         return end is not { } ends ? new RuleOutcome(true, null)
             : input.Now > ends.EpochSeconds ? s_never
             : new RuleOutcome(true, ends.EpochSeconds + 1);
@@ -60,7 +60,7 @@ internal static class DateRules
     private static CalendarTime? TimeOf(string? text, in RuleInput input) =>
         text is null ? null : IsoTime.Parse(text, input.Now, input.LocalOffset);
 
-    // From the largest unit to the smallest: a month is added to the right year, a day to the right month.
+    // Adds units from largest to smallest, because the length of a month depends on the year and month reached so far.
     private static CalendarTime? EndOf(CalendarTime start, ValueMap<string> duration)
     {
         var end = start;
@@ -119,7 +119,7 @@ internal static class DateRules
         return true;
     }
 
-    // "5", "5-9", "5-" or "-9".
+    // A range has the form "5", "5-9", "5-" or "-9".
     private static bool IsIn(string range, int value)
     {
         var dash = range.IndexOf('-', StringComparison.Ordinal);

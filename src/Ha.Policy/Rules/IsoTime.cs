@@ -2,13 +2,17 @@ using System.Globalization;
 
 namespace Ha.Policy.Rules;
 
-/// <summary>Dates and times in ISO 8601, as Pacemaker reads them: 2024-02-29, 20240229, 2024-060, 2024-W09-4, "epoch";
-/// then T or a blank and 10, 10:30, 10:30:15 or 103015; then Z, or an offset, which a blank may precede. A date alone
-/// is midnight UTC, a time without an offset is local. A time alone is today's.</summary>
+/// <summary>Parses ISO 8601 dates and times in the forms that Pacemaker accepts.</summary>
+/// <remarks>
+/// <para>The date is 2024-02-29, 20240229, 2024-060, 2024-W09-4 or "epoch". An optional time follows after a T or a
+/// space: 10, 10:30, 10:30:15 or 103015. The time may end in Z or an offset, optionally after a space.</para>
+/// <para>A date without a time is midnight UTC. A time without an offset is local time. A time without a date is
+/// today.</para>
+/// </remarks>
 internal static class IsoTime
 {
-    /// <summary>Reads one.</summary>
-    /// <returns>Null for anything else.</returns>
+    /// <summary>Parses a date or time.</summary>
+    /// <returns>Null if the text is invalid.</returns>
     public static CalendarTime? Parse(string text, long now, TimeSpan localOffset)
     {
         var rest = text.AsSpan().Trim();
@@ -76,7 +80,7 @@ internal static class IsoTime
             return null;
         }
 
-        // 24:00:00 is the next day's first second.
+        // 24:00:00 is the first second of the next day.
         return (date with { OffsetSeconds = offset.Value }).AddSeconds(seconds);
     }
 
@@ -114,7 +118,7 @@ internal static class IsoTime
         return parts[1] < 60 && parts[2] < 60 && seconds <= CalendarTime.SecondsOfDay ? seconds : null;
     }
 
-    // Digits alone, at most so many; -1 for anything else.
+    // Parses an unsigned number with at most the given number of digits. Returns -1 for any other text.
     private static int Number(ReadOnlySpan<char> text, int digits) =>
         text.Length > 0 && text.Length <= digits
         && int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)

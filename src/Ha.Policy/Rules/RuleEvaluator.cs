@@ -3,12 +3,12 @@ using Ha.InformationBase.Xml;
 
 namespace Ha.Policy.Rules;
 
-/// <summary>Whether rules hold. What is misconfigured does not hold, as since Pacemaker 3.0. Source: Pacemaker
+/// <summary>Evaluates rules. An invalid rule or expression is false, as in Pacemaker 3.0 and later. Source: Pacemaker
 /// Explained, "Rules".</summary>
 public static class RuleEvaluator
 {
-    /// <summary>Looks at one rule and all that is in it. As soon as the outcome is clear, the rest is not looked at and
-    /// adds no time of change.</summary>
+    /// <summary>Evaluates a rule and its subexpressions. Evaluation short-circuits, and skipped expressions do not
+    /// contribute to the time of the next change.</summary>
     public static RuleOutcome Evaluate(Rule rule, in RuleInput input)
     {
         long? changesAt = null;
@@ -25,11 +25,11 @@ public static class RuleEvaluator
         return new RuleOutcome(!rule.IsOr && !rule.Expressions.IsEmpty, changesAt);
     }
 
-    /// <summary>Looks at the rule of something that may have none: without a rule it holds always.</summary>
+    /// <summary>Evaluates an optional rule. A null rule is always true.</summary>
     public static RuleOutcome EvaluateOptional(Rule? rule, in RuleInput input) =>
         rule is null ? new RuleOutcome(true, null) : Evaluate(rule, input);
 
-    /// <summary>Looks at several rules, of which one is enough; without any it holds always.</summary>
+    /// <summary>Evaluates a list of rules. The result is true if any rule is true or the list is empty.</summary>
     public static RuleOutcome EvaluateAny(ValueList<Rule> rules, in RuleInput input)
     {
         long? changesAt = null;
@@ -46,7 +46,7 @@ public static class RuleEvaluator
         return new RuleOutcome(rules.IsEmpty, changesAt);
     }
 
-    /// <summary>True when the outcome of a rule depends on the node.</summary>
+    /// <summary>Returns true if the rule's result depends on node attributes.</summary>
     public static bool LooksAtNode(Rule rule)
     {
         foreach (var expression in rule.Expressions)
@@ -94,7 +94,8 @@ public static class RuleEvaluator
         };
     }
 
-    // What is misspelled makes the expression false, also one that would be true for its being so.
+    // An unknown type or value source, or a missing value, makes the expression false, even for an operation such as
+    // "ne" that would otherwise be true.
     private static bool IsKnown(AttributeExpression expression) =>
         expression.Type?.ToLowerInvariant() is null or "string" or "integer" or "number" or "version"
         && expression.ValueSource?.ToLowerInvariant() is null or "literal" or "param" or "meta"
@@ -109,7 +110,8 @@ public static class RuleEvaluator
             ({ } literal, _) => literal,
         };
 
-    // Without a type, order is between numbers: with a point in one of them between fractions, else whole.
+    // Without a type, values are compared as floating-point numbers if either contains a decimal point, and otherwise
+    // as integers.
     private static int Compare(AttributeExpression expression, string actual, string reference) =>
         RuleValues.Compare(actual, reference, expression.Type
             ?? (actual.Contains('.', StringComparison.Ordinal) || reference.Contains('.', StringComparison.Ordinal)

@@ -2,42 +2,42 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Policy.Rules;
 
-/// <summary>What rules may look at. All members but the time may stay at their defaults: what is not there, no
-/// expression finds.</summary>
+/// <summary>The values that a rule is evaluated against. Only the time is required; an expression treats any member
+/// left at its default as undefined.</summary>
 public readonly record struct RuleInput
 {
-    /// <summary>The time, in seconds since 1970 UTC.</summary>
+    /// <summary>The current Unix time in seconds.</summary>
     public required long Now { get; init; }
 
-    /// <summary>How far local time is ahead of UTC: of dates without an offset, and of what a clock on the wall shows.
-    /// </summary>
+    /// <summary>The offset of local time from UTC. Applies to times without an explicit offset and to date
+    /// specifications.</summary>
     public TimeSpan LocalOffset { get; init; }
 
-    /// <summary>Value of a node attribute, #uname, #id, #kind, #is_dc, #cluster-name and #site-name among them; null
-    /// for one that is not defined. Null where there is no node.</summary>
+    /// <summary>Returns the value of a node attribute, or null if it is undefined. This includes #uname, #id, #kind,
+    /// #is_dc, #cluster-name and #site-name. The function is null if the rule is not evaluated for a node.</summary>
     public Func<string, string?>? NodeAttribute { get; init; }
 
-    /// <summary>Value of a parameter of the resource, for expressions with value-source param.</summary>
+    /// <summary>Returns the value of a resource parameter, for expressions with value-source=param.</summary>
     public Func<string, string?>? Parameter { get; init; }
 
-    /// <summary>Value of a meta attribute of the resource, for expressions with value-source meta.</summary>
+    /// <summary>Returns the value of a resource meta attribute, for expressions with value-source=meta.</summary>
     public Func<string, string?>? Meta { get; init; }
 
-    /// <summary>Agent of the resource; null where there is none.</summary>
+    /// <summary>The resource's agent; null if there is none.</summary>
     public AgentName? Agent { get; init; }
 
-    /// <summary>Name of the operation; null where there is none.</summary>
+    /// <summary>The operation's name; null if there is none.</summary>
     public string? Operation { get; init; }
 
-    /// <summary>Interval of the operation.</summary>
+    /// <summary>The operation's interval.</summary>
     public TimeSpan Interval { get; init; }
 
-    /// <summary>Groups of the pattern that matched the resource's id, from %0 on; null where there is no pattern.
-    /// </summary>
+    /// <summary>The capture groups of the pattern that matched the resource's ID, starting with %0; null if there is no
+    /// pattern.</summary>
     public IReadOnlyList<string>? Submatches { get; init; }
 
-    /// <summary>A name with %0 to %9 replaced by the groups of the pattern; groups that are missing become nothing.
-    /// </summary>
+    /// <summary>Replaces %0 to %9 in a name with the pattern's capture groups. A missing group expands to an empty
+    /// string.</summary>
     public string Expand(string name)
     {
         if (Submatches is null || !name.Contains('%', StringComparison.Ordinal))
@@ -63,13 +63,13 @@ public readonly record struct RuleInput
     }
 }
 
-/// <summary>Whether a rule holds, and until when that is sure.</summary>
-/// <param name="Holds">It holds.</param>
-/// <param name="ChangesAt">Seconds since 1970 UTC at which the outcome may change by itself; null for never. The ranges
-/// of a date_spec are not counted: a running cluster looks at those every minute.</param>
+/// <summary>The result of evaluating a rule, and when that result may change.</summary>
+/// <param name="Holds">True if the rule is satisfied.</param>
+/// <param name="ChangesAt">The Unix time at which the result may change through the passage of time; null for never.
+/// Ranges in a date_spec are not included, because a running cluster reevaluates those every minute.</param>
 public readonly record struct RuleOutcome(bool Holds, long? ChangesAt)
 {
-    /// <summary>The earlier of two times of change.</summary>
+    /// <summary>Returns the earlier of two times, where null means never.</summary>
     public static long? Earlier(long? one, long? other) =>
         one is null ? other : other is null ? one : Math.Min(one.Value, other.Value);
 }

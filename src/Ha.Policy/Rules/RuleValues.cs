@@ -2,15 +2,15 @@ using System.Globalization;
 
 namespace Ha.Policy.Rules;
 
-/// <summary>Compares the values of rule expressions by their type.</summary>
+/// <summary>Compares the values in rule expressions according to their type.</summary>
 internal static class RuleValues
 {
-    /// <summary>Negative, zero or positive, as the first comes before, with or after the second; what is not there
-    /// comes first.</summary>
+    /// <summary>Returns a negative number, zero or a positive number if the first value is less than, equal to or
+    /// greater than the second. Null sorts first.</summary>
     /// <param name="first">A value, or null.</param>
     /// <param name="second">A value, or null.</param>
-    /// <param name="type">string, integer, number or version, in any case. Values that are no numbers are compared as
-    /// strings.</param>
+    /// <param name="type">string, integer, number or version (case-insensitive). Values that do not parse as an integer
+    /// or number are compared as strings.</param>
     public static int Compare(string? first, string? second, string type)
     {
         if (first is null || second is null)
@@ -31,8 +31,8 @@ internal static class RuleValues
         }
     }
 
-    /// <summary>Compares 1.2.3 with 1.10: number by number, missing ones are zero. What is not a digit separates.
-    /// </summary>
+    /// <summary>Compares versions such as 1.2.3 and 1.10 component by component. Missing components count as zero, and
+    /// any non-digit is a separator.</summary>
     public static int CompareVersions(string first, string second)
     {
         var one = first.AsSpan();
@@ -70,7 +70,7 @@ internal static class RuleValues
         return isTooLarge ? long.MaxValue : number;
     }
 
-    // What follows the digits is not looked at, as in C.
+    // Ignores any text after the digits, like strtol in C.
     private static long? IntegerOf(string text)
     {
         var trimmed = text.AsSpan().TrimStart();
@@ -104,6 +104,6 @@ internal static class RuleValues
         return null;
     }
 
-    // Units and the like; a longer rest is no number.
+    // Allows a short suffix such as a unit. Text with a longer suffix is not treated as a number.
     private const int MaxTrailingCharacters = 16;
 }

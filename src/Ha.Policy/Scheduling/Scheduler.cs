@@ -7,34 +7,35 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling;
 
-/// <summary>The whole of Pacemaker's semantics, as stages over one <see cref="PolicyRun"/>. Read this file first.
-/// </summary>
+/// <summary>The scheduler: implements Pacemaker's scheduling semantics as a sequence of stages that work on one
+/// <see cref="PolicyRun"/>. Start reading here.</summary>
 internal static class Scheduler
 {
-    /// <summary>What follows the view, in this order.</summary>
+    /// <summary>The stages that run after the CIB has been unpacked, in order.</summary>
     public static IReadOnlyList<(string Name, Action<PolicyRun> Work)> Stages { get; } =
     [
         ("constraints", ConstraintStages.Unpack), // health, locations, colocations, orders, tickets
         ("criteria", PlacementStages.ApplyCriteria), // shutdown locks, locations, stickiness, fail counts, discovery
-        ("internals", InternalConstraints.Add), // what groups, clones, bundles and agents bring along
-        ("changes", ChangeStages.Check), // what history says against the configuration: digests, recurring, cleanup
+        ("internals", InternalConstraints.Add), // implicit constraints of groups, clones, bundles and agents
+        ("changes", ChangeStages.Check), // history compared with the configuration: digests, monitors, cleanup
         ("placement", PlacementStages.Assign),
         ("actions", ActionStages.Create), // probes, starts, stops, recurring, notifications; remote orderings; fencing
         ("orderings", OrderStages.Apply), // orderings expanded and their flags propagated to a fixed point
-        ("notices", Notifications.Finish), // who is told what
+        ("notices", Notifications.Finish), // clone notifications
     ];
 
-    /// <summary>What is true now, without a decision.</summary>
+    /// <summary>Unpacks the CIB into the current cluster state without making any scheduling decisions.</summary>
     public static PolicyRun View(Cib cib, long now, bool withScores = false, bool withReasons = false) =>
         ViewStages.Read(cib, now, withScores, withReasons, isLive: false);
 
-    /// <summary>Works out everything up to the finished orderings; graph, summary and scores are views of the result.
-    /// </summary>
-    /// <param name="cib">All that is known and wanted.</param>
-    /// <param name="now">Seconds since 1970.</param>
-    /// <param name="withScores">Keep the score lines.</param>
-    /// <param name="withReasons">Keep the parts of scores.</param>
-    /// <param name="isLive">Operations may be under way: see <see cref="PolicyRun.IsLive"/>.</param>
+    /// <summary>Runs all stages. The transition graph, the summary and the scores are derived from the returned
+    /// run.</summary>
+    /// <param name="cib">The configuration and status.</param>
+    /// <param name="now">Unix time in seconds.</param>
+    /// <param name="withScores">True to record the score lines for display.</param>
+    /// <param name="withReasons">True to record the contributions to each score.</param>
+    /// <param name="isLive">True for a running cluster, where operations may be in progress. See
+    /// <see cref="PolicyRun.IsLive"/>.</param>
     public static PolicyRun Run(
         Cib cib, long now, bool withScores = false, bool withReasons = false, bool isLive = false)
     {
@@ -43,7 +44,7 @@ internal static class Scheduler
         return run;
     }
 
-    /// <summary>Works out the rest of a run that has its view.</summary>
+    /// <summary>Runs the remaining stages on a run that has already been unpacked.</summary>
     public static void Decide(PolicyRun run)
     {
         if (run.Nodes.Count == 0)

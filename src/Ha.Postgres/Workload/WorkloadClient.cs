@@ -6,11 +6,9 @@ using Npgsql;
 
 namespace Ha.Postgres.Workload;
 
-/// <summary>One client: a connection of its own, made anew whenever it breaks.</summary>
-/// <param name="door">How to connect.</param>
-/// <param name="plan">What the run does.</param>
-/// <param name="time">The clock of the run.</param>
-/// <param name="began">When the run began, by that clock.</param>
+/// <summary>One PostgreSQL client of the failover test. It has its own connection and reconnects whenever that
+/// breaks.</summary>
+/// <param name="began">The timestamp at which the test started.</param>
 internal sealed class WorkloadClient(WorkloadDoor door, WorkloadPlan plan, TimeProvider time, long began) : IDisposable
 {
     private const string Timeline =
@@ -19,7 +17,7 @@ internal sealed class WorkloadClient(WorkloadDoor door, WorkloadPlan plan, TimeP
     private NpgsqlConnection? _connection;
     private string _notice = "";
 
-    /// <summary>Appends rows until it is cancelled; a number is tried until it is acknowledged.</summary>
+    /// <summary>Inserts numbered rows until canceled, retrying each row until it is acknowledged.</summary>
     public async Task<List<WorkloadAttempt>> Write(int writer, CancellationToken cancel)
     {
         var attempts = new List<WorkloadAttempt>();
@@ -41,12 +39,12 @@ internal sealed class WorkloadClient(WorkloadDoor door, WorkloadPlan plan, TimeP
         return attempts;
     }
 
-    /// <summary>Looks at the table until it is cancelled.</summary>
+    /// <summary>Repeatedly reads each writer's highest row number until canceled.</summary>
     public async Task<List<WorkloadRead>> Read(CancellationToken cancel)
     {
         var reads = new List<WorkloadRead>();
 
-        // One step into the index for each writer: a look costs the same however long the run is.
+        // One index lookup per writer, so that the cost of a read does not grow with the table.
         var text = $"select {Timeline}, coalesce((select string_agg(writer || ':' || most, ' ') from "
             + $"generate_series(1, {plan.Writers}) as writer, lateral "
             + $"(select max(number) as most from {plan.Table} where writer = writer.writer) as each), '')";
@@ -87,7 +85,7 @@ internal sealed class WorkloadClient(WorkloadDoor door, WorkloadPlan plan, TimeP
             _connection ??= await Connect(cancel).ConfigureAwait(false);
             using var limit = new CancellationTokenSource(plan.AttemptTimeout, time);
 
-            // A server that is gone does not answer a cancellation either: the attempt is left to itself then.
+            // An unreachable server would not respond to a cancellation either, so on timeout the query is abandoned.
             var asking = Once();
             await asking.WaitAsync(limit.Token).ConfigureAwait(false);
             return _notice.Length > 0
@@ -104,7 +102,8 @@ internal sealed class WorkloadClient(WorkloadDoor door, WorkloadPlan plan, TimeP
         {
             Drop();
 
-            // What ends a session may come after the row was committed.
+            // Errors that end the session (SQLSTATE classes 57 and 08) can arrive after the row was committed, so the
+            // outcome is unknown.
             var isOpen = isSent && refused.SqlState is [ '5', '7', .. ] or [ '0', '8', .. ];
             return (isOpen ? AttemptOutcome.Unknown : AttemptOutcome.Failed, default,
                 $"{refused.SqlState} {refused.MessageText}");
@@ -131,7 +130,8 @@ internal sealed class WorkloadClient(WorkloadDoor door, WorkloadPlan plan, TimeP
         }
     }
 
-    // Looking for the server takes as long as it takes: whoever gave up halfway would only ask it for one process more.
+    // Uses the long connection timeout rather than the per-attempt one. Giving up early and retrying would only make
+    // the server fork another backend.
     private async Task<NpgsqlConnection> Connect(CancellationToken cancel)
     {
         using var patience = new CancellationTokenSource(plan.ConnectTimeout, time);
@@ -145,7 +145,7 @@ internal sealed class WorkloadClient(WorkloadDoor door, WorkloadPlan plan, TimeP
         }
         catch (OperationCanceledException)
         {
-            // Nobody waits for a connection that comes now.
+            // Close the connection if it still opens after the timeout.
             _ = opening.ContinueWith(
                 late => WorkloadDoor.Close(late.Result), CancellationToken.None,
                 TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);

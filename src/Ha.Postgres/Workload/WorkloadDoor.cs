@@ -4,22 +4,20 @@ using Npgsql;
 
 namespace Ha.Postgres.Workload;
 
-/// <summary>The way of clients to the server that accepts writes. A server begins a process for everybody who comes,
-/// also for whom it turns away, and takes longer to end or to start for it: so one client looks for all, and the others
-/// go where it was let in.</summary>
-/// <param name="connect">How to connect, without a host.</param>
-/// <param name="plan">What the run does.</param>
-/// <param name="time">The clock of the run.</param>
+/// <summary>Connects the failover test's clients to the writable PostgreSQL server. A server forks a process for every
+/// connection, even one that it rejects, which slows its shutdown and startup. So only one client searches for the
+/// primary, and the others then connect to the host that it found.</summary>
+/// <param name="connect">The connection settings, without a host.</param>
 internal sealed class WorkloadDoor(NpgsqlConnectionStringBuilder connect, WorkloadPlan plan, TimeProvider time)
 {
-    // Who comes so soon after another was let in need not look.
+    // A successful search result is reused by other clients for this long.
     private static readonly TimeSpan s_openFor = TimeSpan.FromMilliseconds(20);
 
-    // The address may move between the knock and the connection, which then is asked for where nobody is. Doubled each
-    // time, for servers that are only slow.
+    // The initial connection timeout. It is short because the virtual IP may move between the port probe and the
+    // connection, and it doubles on each retry in case the server is merely slow.
     private static readonly TimeSpan s_firstPatience = TimeSpan.FromMilliseconds(200);
 
-    // Of several hosts most are standbys: they are not asked so often that it would slow their promotion down.
+    // The retry interval per host. Most hosts are standbys, and polling them faster would slow down their promotion.
     private static readonly TimeSpan s_askInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly List<(string Host, int Port)> _hosts = [.. plan.Host
@@ -31,10 +29,9 @@ internal sealed class WorkloadDoor(NpgsqlConnectionStringBuilder connect, Worklo
     private long _foundAt;
     private readonly WorkloadKnock _knock = new(plan, time);
 
-    /// <summary>Opens a connection to the server that accepts writes: where the plan names one host, to that.</summary>
-    /// <param name="cancel">Ends the looking.</param>
-    /// <exception cref="OperationCanceledException">Its time was over.</exception>
-    /// <exception cref="NpgsqlException">The one host was reached, and did not let us in.</exception>
+    /// <summary>Connects to the writable server, or to the plan's host if it names only one.</summary>
+    /// <exception cref="OperationCanceledException">The time limit expired.</exception>
+    /// <exception cref="NpgsqlException">The plan's only host rejected the connection.</exception>
     public async Task<NpgsqlConnection> Open(CancellationToken cancel)
     {
         while (true)
@@ -61,8 +58,8 @@ internal sealed class WorkloadDoor(NpgsqlConnectionStringBuilder connect, Worklo
         }
     }
 
-    /// <summary>Closes a connection: that may wait for a server that does not answer, so on a thread that nobody else
-    /// needs.</summary>
+    /// <summary>Closes a connection on a dedicated thread, because closing can block on an unresponsive
+    /// server.</summary>
     public static void Close(NpgsqlConnection connection) => _ = Task.Factory.StartNew(
         connection.Dispose, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
@@ -87,7 +84,7 @@ internal sealed class WorkloadDoor(NpgsqlConnectionStringBuilder connect, Worklo
         }
     }
 
-    // Whoever waits for this client is told in any case: another looks when it gave up.
+    // Always signals the waiting clients, even on failure, so that another client takes over the search.
     private async Task<NpgsqlConnection> Look(
         TaskCompletionSource<(string Host, int Port)?> told, CancellationToken cancel)
     {
@@ -139,7 +136,8 @@ internal sealed class WorkloadDoor(NpgsqlConnectionStringBuilder connect, Worklo
         return found ?? throw new OperationCanceledException(cancel);
     }
 
-    // A connection to a host once it accepts writes; null when another was found before.
+    // Returns a connection to the host once it accepts writes, or null if canceled, such as when another host was found
+    // first.
     private async Task<(NpgsqlConnection Connection, (string Host, int Port) Host)?> Primary(
         (string Host, int Port) host, CancellationToken cancel)
     {
@@ -199,7 +197,8 @@ internal sealed class WorkloadDoor(NpgsqlConnectionStringBuilder connect, Worklo
             catch (Exception e) when (!cancel.IsCancellationRequested
                 && e is OperationCanceledException or NpgsqlException { InnerException: OperationCanceledException })
             {
-                // Once more, where it is now. The library wraps a cancellation that falls into the TLS handshake.
+                // Retry, because the virtual IP may have moved. Npgsql wraps a cancellation during the TLS handshake in
+                // an NpgsqlException.
             }
             catch (PostgresException turnedAway) when (IsClosed(turnedAway))
             {
@@ -236,7 +235,7 @@ internal sealed class WorkloadDoor(NpgsqlConnectionStringBuilder connect, Worklo
         }
         catch (OperationCanceledException)
         {
-            // Another was found.
+            // The search has ended, usually because another host was found to be the primary.
         }
     }
 }

@@ -4,19 +4,17 @@ using Npgsql;
 
 namespace Ha.Postgres.Workload;
 
-/// <summary>A run: many clients append and read while something happens to the servers; then the table is read, and the
-/// history is ready to be judged. Sources: the ways in which acknowledged writes are lost, and how to see it.</summary>
+/// <summary>The <c>ha test failover</c> workload for PostgreSQL. Clients insert and read rows while faults are
+/// injected; the table is then read back, so that the history can be checked for lost writes.</summary>
 public static class WorkloadRun
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
 
-    /// <summary>Makes the table, runs the clients, reads what is there.</summary>
-    /// <param name="plan">What to do.</param>
-    /// <param name="during">Runs beside the clients, once they write: what breaks the servers.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="cancel">Ends the writing early; the table is read nevertheless.</param>
-    /// <exception cref="NpgsqlException">No server could be reached at the beginning, or none accepted writes within
-    /// the time after the end.</exception>
+    /// <summary>Creates the test table, runs the clients, and reads back the final rows.</summary>
+    /// <param name="during">Runs concurrently with the clients and injects the faults.</param>
+    /// <param name="cancel">Stops the clients early. The table is still read.</param>
+    /// <exception cref="NpgsqlException">No server was reachable at the start, or none accepted writes within the
+    /// settle timeout after the end.</exception>
     public static async Task<WorkloadHistory> Run(
         WorkloadPlan plan, Func<CancellationToken, Task> during, TimeProvider time, CancellationToken cancel)
     {
@@ -44,16 +42,15 @@ public static class WorkloadRun
         var length = time.GetElapsedTime(began);
         clients.ForEach(client => client.Dispose());
 
-        // Only a primary that commits shows what is really there; an index may hide what is there twice.
+        // Commit one write first, so that the final rows are read from a working primary. They are read without the
+        // index, which could hide duplicates.
         await Settled(
             door, $"insert into {plan.Table} values (0, 0, 0) on conflict do nothing",
             plan.SettleTimeout, time).ConfigureAwait(false);
         return new WorkloadHistory(attempts, reads, await Rows(plan, door, time).ConfigureAwait(false), length);
     }
 
-    /// <summary>Takes the table away.</summary>
-    /// <param name="plan">What the run did.</param>
-    /// <param name="time">The clock.</param>
+    /// <summary>Drops the test table.</summary>
     public static async Task Clean(WorkloadPlan plan, TimeProvider time)
     {
         await using var connection = await Enter(DoorOf(plan, time), time).ConfigureAwait(false);
@@ -92,7 +89,8 @@ public static class WorkloadRun
         },
         s_patience, limit, time);
 
-    // A server may go away while it answers, or stand still.
+    // Retries until the limit, with a timeout on each attempt, because a server can fail or hang in the middle of a
+    // request.
     private static async Task<T> Tried<T>(
         Func<CancellationToken, Task<T>> act, TimeSpan each, TimeSpan limit, TimeProvider time)
     {

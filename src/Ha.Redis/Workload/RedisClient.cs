@@ -4,25 +4,24 @@ using Ha.Resources.Database.Workload;
 
 namespace Ha.Redis.Workload;
 
-/// <summary>One client: a connection of its own, made anew whenever it breaks. It waits for a replica after each write,
-/// as one must who wants to keep it.</summary>
-/// <param name="plan">What the run does.</param>
-/// <param name="door">How it finds the server.</param>
-/// <param name="histories">Which promotions were seen.</param>
-/// <param name="time">The clock of the run.</param>
-/// <param name="began">When the run began, by that clock.</param>
+/// <summary>One Redis client of the failover test. It has its own connection and reconnects whenever that breaks. It
+/// issues WAIT after each write, as any client must that needs the write to survive a failover.</summary>
+/// <param name="histories">Maps replication IDs to timeline numbers.</param>
+/// <param name="began">The timestamp at which the test started.</param>
 internal sealed class RedisClient(
     WorkloadPlan plan, RedisDoor door, RedisHistories histories, TimeProvider time, long began) : IDisposable
 {
-    // Its own field, not a row's: a write of each attempt, so that there is something to wait for.
+    // A hash field that is not a row. It is incremented on every attempt, so that WAIT has a write to wait for even if
+    // the row already exists.
     private const string Attempts = "0";
 
-    // The server says first that nobody has it.
+    // Added to the client's timeout, so that the server's WAIT times out first and reports that no replica has the
+    // write.
     private static readonly TimeSpan s_margin = TimeSpan.FromMilliseconds(100);
 
     private RedisSession? _session;
 
-    /// <summary>Writes rows until it is cancelled; a number is tried until it is acknowledged.</summary>
+    /// <summary>Writes numbered rows until canceled, retrying each row until it is acknowledged.</summary>
     public async Task<List<WorkloadAttempt>> Write(int writer, CancellationToken cancel)
     {
         var attempts = new List<WorkloadAttempt>();
@@ -48,7 +47,7 @@ internal sealed class RedisClient(
         return attempts;
     }
 
-    /// <summary>Looks at the rows until it is cancelled.</summary>
+    /// <summary>Repeatedly reads each writer's row count until canceled.</summary>
     public async Task<List<WorkloadRead>> Read(CancellationToken cancel)
     {
         var reads = new List<WorkloadRead>();
@@ -93,7 +92,7 @@ internal sealed class RedisClient(
         if (replies is not [.., RespReply.Items { Values: [RespReply.Number made, _, RespReply.Text info] },
             var waited])
         {
-            // Refused before it was done, or nobody knows.
+            // The transaction returned no result: either the server rejected it, or its outcome is unknown.
             var refusal = replies.OfType<RespReply.Refusal>().FirstOrDefault();
             Drop();
             var isOpen = isSent && refusal is null;

@@ -4,24 +4,23 @@ using Ha.Resources.Database.Workload;
 
 namespace Ha.Redis.Workload;
 
-/// <summary>The way of clients to the server that accepts writes.</summary>
-/// <param name="plan">What the run does.</param>
-/// <param name="time">The clock of the run.</param>
+/// <summary>Connects the failover test's clients to the writable Redis server.</summary>
 internal sealed class RedisDoor(WorkloadPlan plan, TimeProvider time)
 {
-    // The address may move between the knock and the connection, which then is asked for where nobody is.
+    // The initial connection timeout. It is short because the virtual IP may move between the port probe and the
+    // connection.
     private static readonly TimeSpan s_firstPatience = TimeSpan.FromMilliseconds(200);
 
     private static readonly TimeSpan s_longestPatience = TimeSpan.FromSeconds(2);
 
     private readonly WorkloadKnock _knock = new(plan, time);
 
-    /// <summary>Where a writer's rows are.</summary>
+    /// <summary>Returns the key of the hash that holds a writer's rows.</summary>
     public string KeyOf(int writer) => string.Create(CultureInfo.InvariantCulture, $"{plan.Table}:{writer}");
 
-    /// <summary>Connects: where the plan names one host, to that; of several to the one that is primary.</summary>
-    /// <exception cref="OperationCanceledException">Its time was over.</exception>
-    /// <exception cref="IOException">The server does not let us in.</exception>
+    /// <summary>Connects to the primary among the plan's hosts, or to the plan's host if it names only one.</summary>
+    /// <exception cref="OperationCanceledException">The time limit expired.</exception>
+    /// <exception cref="IOException">The server rejects the login or the database number.</exception>
     public async Task<RedisSession> Open(CancellationToken cancel)
     {
         var hosts = plan.Host.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
@@ -55,7 +54,7 @@ internal sealed class RedisDoor(WorkloadPlan plan, TimeProvider time)
             catch (Exception e) when (e is TimeoutException or System.Net.Sockets.SocketException
                 || (e is OperationCanceledException && !cancel.IsCancellationRequested))
             {
-                // Once more, where it is now. A server that is only slow gets more time.
+                // Retry, because the virtual IP may have moved. The timeout grows in case the server is merely slow.
                 patience = patience < s_longestPatience ? patience * 1.5 : patience;
             }
             finally

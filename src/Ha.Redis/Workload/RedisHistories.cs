@@ -1,14 +1,15 @@
 namespace Ha.Redis.Workload;
 
-/// <summary>Numbers the histories that clients of one run met: a server begins one when it is promoted, and gives it a
-/// name. Whoever is still answered on an earlier one, after a later one was seen, was answered by an old
+/// <summary>Assigns timeline numbers to the replication IDs seen during a failover test. Redis creates a new
+/// replication ID at each promotion, so a reply with an earlier ID after a later one was seen came from a former
 /// primary.</summary>
 internal sealed class RedisHistories
 {
     private readonly Lock _gate = new();
     private readonly List<string> _names = [];
 
-    /// <summary>The number of a history, from 1, in the order in which they were met.</summary>
+    /// <summary>Returns the timeline number of a replication ID. IDs are numbered from 1 in the order in which they
+    /// were first seen.</summary>
     public int NumberOf(string name)
     {
         lock (_gate)
@@ -22,7 +23,7 @@ internal sealed class RedisHistories
         }
     }
 
-    /// <summary>The same for what a server answers to INFO; 0 for one that is no primary.</summary>
+    /// <summary>Returns the timeline number for a server's INFO output, or 0 if the server is not a primary.</summary>
     public int Of(string info)
     {
         var lines = info.Split('\n', StringSplitOptions.TrimEntries);

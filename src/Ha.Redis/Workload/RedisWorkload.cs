@@ -5,15 +5,15 @@ using Ha.Resources.Database.Workload;
 
 namespace Ha.Redis.Workload;
 
-/// <summary>A run against Redis, where a write counts as acknowledged once WAIT 1 says that
-/// a replica has it.</summary>
+/// <summary>The <c>ha test failover</c> workload for Redis. A write counts as acknowledged once <c>WAIT 1</c> confirms
+/// that a replica has it.</summary>
 public static class RedisWorkload
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
 
     /// <inheritdoc cref="WorkloadRunner"/>
-    /// <exception cref="IOException">No server could be reached at the beginning, or none accepted writes within the
-    /// time after the end.</exception>
+    /// <exception cref="IOException">No server was reachable at the start, or none accepted writes within the settle
+    /// timeout after the end.</exception>
     public static async Task<WorkloadHistory> Run(
         WorkloadPlan plan, Func<CancellationToken, Task> during, TimeProvider time, CancellationToken cancel)
     {
@@ -40,9 +40,7 @@ public static class RedisWorkload
             length);
     }
 
-    /// <summary>Takes the table away.</summary>
-    /// <param name="plan">What the run did.</param>
-    /// <param name="time">The clock.</param>
+    /// <summary>Deletes the test's keys.</summary>
     public static Task Clean(WorkloadPlan plan, TimeProvider time) =>
         Tried(new RedisDoor(plan, time), plan, Empty, TimeSpan.Zero, time);
 
@@ -50,7 +48,7 @@ public static class RedisWorkload
         Checked(await session.Ask(s_patience, CancellationToken.None, ["del", .. Enumerable.Range(0, plan.Writers + 1).Select(door.KeyOf)])
             .ConfigureAwait(false)) is RespReply.Number;
 
-    // Only a primary that accepts writes, and has a replica for them, shows what is really there.
+    // Confirms one write with WAIT first, so that the final rows are read from a working primary that has a replica.
     private static async Task<List<(int Writer, int Number, int Attempt)>> Rows(
         RedisSession session, RedisDoor door, WorkloadPlan plan)
     {
@@ -79,7 +77,8 @@ public static class RedisWorkload
     private static RespReply Checked(RespReply reply) =>
         reply is RespReply.Refusal refusal ? throw new IOException(SafeText.Of(refusal.Reason)) : reply;
 
-    // A server may go away while it answers, or stand still.
+    // Retries until the limit, with a timeout on each attempt, because a server can fail or hang in the middle of a
+    // request.
     private static async Task<T> Tried<T>(
         RedisDoor door, WorkloadPlan plan, Func<RedisSession, RedisDoor, WorkloadPlan, Task<T>> act, TimeSpan limit,
         TimeProvider time)

@@ -4,7 +4,8 @@ using Ha.Resources.Linux.Processes;
 
 namespace Ha.Resources.Agents;
 
-/// <summary>Finds the program of an agent, and refuses one that somebody else than root could have put there.</summary>
+/// <summary>Locates an agent's executable, and rejects unsafe names and files that are writable by group or
+/// others.</summary>
 internal static partial class AgentPaths
 {
     private const int NotFound = 2;
@@ -12,9 +13,9 @@ internal static partial class AgentPaths
     private const int NotPermitted = 13;
     private const UnixFileMode OthersMayWrite = UnixFileMode.GroupWrite | UnixFileMode.OtherWrite;
 
-    /// <summary>The path, or why there is none.</summary>
-    /// <param name="folder">The folder that agents of this class are in.</param>
-    /// <param name="names">Provider and type, or the type alone.</param>
+    /// <summary>Returns the agent's path, or an error message and an OCF exit code.</summary>
+    /// <param name="folder">The directory that holds the agents of this class.</param>
+    /// <param name="names">The provider and the type, or only the type.</param>
     public static (string Path, string Error, int ExitCode) Find(string folder, params ReadOnlySpan<string> names)
     {
         var path = folder;
@@ -55,9 +56,9 @@ internal static partial class AgentPaths
             : (path, "", 0);
     }
 
-    /// <summary>What it means that the system refused to run a file that is there.</summary>
-    /// <param name="path">The agent.</param>
-    /// <param name="error">errno.</param>
+    /// <summary>Converts a failure to execute an existing agent file into a result with a helpful message.</summary>
+    /// <param name="path">The agent's path.</param>
+    /// <param name="error">The errno value.</param>
     public static AgentResult NotSpawned(string path, int error) => error switch
     {
         NotFound => AgentResult.NotRun(

@@ -4,17 +4,16 @@ using Ha.InformationBase.ConfigFile;
 
 namespace Ha.Resources.Agents;
 
-/// <summary>What an agent says on its standard error during one call: each line goes to the node's log at once, and the
-/// one that says why it failed becomes the reason. Passwords that the agent was given are in neither. Agents of the
-/// packages log there as long as HA_LOGFACILITY and HA_LOGFILE are not set.</summary>
-/// <param name="request">The call.</param>
-/// <param name="log">The node's log; null for none.</param>
+/// <summary>Processes an agent's standard error during one call. Each line is logged immediately, and the line that
+/// explains a failure becomes the exit reason. Passwords passed to the agent are masked in both. Packaged OCF agents
+/// log to standard error as long as HA_LOGFACILITY and HA_LOGFILE are unset.</summary>
+/// <param name="log">The daemon's log; null to log nothing.</param>
 internal sealed partial class AgentSpeech(AgentRequest request, Action<LogLevel, string>? log)
 {
-    /// <summary>What begins a line with an agent's own reason.</summary>
+    /// <summary>The prefix of a line in which an agent states its exit reason.</summary>
     public const string ReasonPrefix = "ocf-exit-reason:";
 
-    /// <summary>Lines of one call that are logged; of more only their number.</summary>
+    /// <summary>The maximum number of lines logged per call. Further lines are only counted.</summary>
     public const int MaxLines = 200;
 
     private const string Hidden = "*****";
@@ -29,9 +28,8 @@ internal sealed partial class AgentSpeech(AgentRequest request, Action<LogLevel,
     private string _error = "";
     private string _other = "";
 
-    /// <summary>Takes a line.</summary>
-    /// <param name="line">As it came.</param>
-    /// <param name="isCut">Its end is missing.</param>
+    /// <summary>Processes one line of standard error.</summary>
+    /// <param name="isCut">True if the line was truncated.</param>
     public void Hear(string line, bool isCut)
     {
         var isReason = line.StartsWith(ReasonPrefix, StringComparison.Ordinal);
@@ -65,7 +63,7 @@ internal sealed partial class AgentSpeech(AgentRequest request, Action<LogLevel,
         }
     }
 
-    /// <summary>The call is over.</summary>
+    /// <summary>Logs how many lines were suppressed. Called when the agent has exited.</summary>
     public void End()
     {
         if (_lines > MaxLines)
@@ -75,12 +73,14 @@ internal sealed partial class AgentSpeech(AgentRequest request, Action<LogLevel,
         }
     }
 
-    /// <summary>Why the call ended as it did: the agent's own reason, else for a failure its last error, else the last
-    /// thing that it said and that is no mere information. Safe to print; empty for nothing.</summary>
+    /// <summary>Returns the exit reason, sanitized for printing, or empty if there is none. The agent's explicit reason
+    /// is preferred. For a failure without one, its last error line is used, or else its last line that is not INFO or
+    /// DEBUG.</summary>
     public string ReasonOf(int exitCode) =>
         _reason.Length > 0 || !IsFailure(exitCode) ? _reason : _error.Length > 0 ? _error : _other;
 
-    // A state that a monitor finds is no failure, unless it was to find another one.
+    // A monitor that reports "not running" or "promoted" has failed only if it is a recurring monitor that expected a
+    // different state.
     private bool IsFailure(int exitCode) => exitCode switch
     {
         0 or Degraded or DegradedPromoted => false,
@@ -89,7 +89,8 @@ internal sealed partial class AgentSpeech(AgentRequest request, Action<LogLevel,
         _ => true,
     };
 
-    // What a monitor tells every few seconds, while all is well, would hide the rest.
+    // Informational output of recurring monitors is logged at debug level, because it would flood the log every few
+    // seconds.
     private LogLevel LevelOf(string level) => level switch
     {
         "ERROR" or "CRIT" or "WARNING" or "WARN" => LogLevel.WarningLevel,
@@ -97,7 +98,7 @@ internal sealed partial class AgentSpeech(AgentRequest request, Action<LogLevel,
         _ => request.Interval > TimeSpan.Zero ? LogLevel.DebugLevel : LogLevel.InfoLevel,
     };
 
-    // Where a line is cut, the first half of a secret may be its end.
+    // A truncated line may end in the first part of a secret, which would not match, so its end is removed as well.
     private string WithoutSecrets(string line, bool isCut)
     {
         if (isCut && _secrets.Value is [var longest, ..])
@@ -113,7 +114,8 @@ internal sealed partial class AgentSpeech(AgentRequest request, Action<LogLevel,
         return line;
     }
 
-    // Line by line, as they would be said; the longest first, since one may be a part of another.
+    // Multi-line secrets are split because output is masked line by line. The longest come first, since one secret may
+    // contain another.
     private static IReadOnlyList<string> SecretsOf(AgentRequest request) =>
     [
         .. request.Parameters
@@ -126,7 +128,8 @@ internal sealed partial class AgentSpeech(AgentRequest request, Action<LogLevel,
             .OrderByDescending(value => value.Length).ThenBy(value => value, StringComparer.Ordinal),
     ];
 
-    // As ocf-shellfuncs writes: its name and number where it debugs, the time (the log has its own), how bad it is.
+    // Matches the line prefix that ocf-shellfuncs writes: the agent's name and PID (when debugging), a timestamp
+    // (stripped, because the daemon's log has its own), and the severity.
     [GeneratedRegex(
         @"^(?<date>(?:\S+\[\d+\]:\s+)?(?:[A-Z][a-z]{2} [ \d]\d \d\d:\d\d:\d\d )?)(?:(?<level>ERROR|CRIT|WARNING|WARN|INFO|DEBUG):)?")]
     private static partial Regex Stamp();

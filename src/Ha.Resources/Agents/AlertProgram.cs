@@ -3,16 +3,15 @@ using Ha.Resources.Linux.Processes;
 
 namespace Ha.Resources.Agents;
 
-/// <summary>Programs that people are told by, called as Pacemaker calls them: what happened is in the environment.
-/// </summary>
+/// <summary>Runs alert agents as Pacemaker does, passing the event in environment variables.</summary>
 public static class AlertProgram
 {
-    // EX_TEMPFAIL of sysexits.h: sendmail ends so when its server does not answer.
+    // EX_TEMPFAIL from sysexits.h. sendmail exits with it when its mail server does not respond.
     private const int TryAgain = 75;
     private const string Path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-    /// <summary>Calls one, and ends it when its time is over.</summary>
-    /// <returns>Empty, or what went wrong; and whether the program asks to be called again.</returns>
+    /// <summary>Runs an alert agent, and kills it at the timeout.</summary>
+    /// <returns>An error message (empty on success), and whether the agent's exit code asks for a retry.</returns>
     public static async Task<(string Trouble, bool MayTryAgain)> Call(
         string program, ValueMap<string> variables, TimeSpan timeout, CancellationToken cancel)
     {

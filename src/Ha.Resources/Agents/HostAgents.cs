@@ -6,19 +6,21 @@ using Ha.Resources.Secrets;
 
 namespace Ha.Resources.Agents;
 
-/// <summary>All agents of this host, by class.</summary>
-/// <param name="ocf">OCF agents.</param>
-/// <param name="builtIn">Agents of class ha.</param>
-/// <param name="fencing">Agents of class stonith: a device is "started" when it may be watched.</param>
-/// <param name="systemd">Units.</param>
-/// <param name="lsb">Init scripts.</param>
-/// <param name="secrets">Where parameters that name a secret find it. The fence agents look theirs up themselves.</param>
-/// <param name="started">What may run here, for when an agent cannot be run.</param>
+/// <summary>Dispatches each resource operation to the agent implementation for its class, after resolving
+/// secrets.</summary>
+/// <param name="ocf">The OCF agents.</param>
+/// <param name="builtIn">The agents of class <c>ha</c>.</param>
+/// <param name="fencing">The agents of class <c>stonith</c>. Starting a fence device only means that it is monitored
+/// from this node.</param>
+/// <param name="systemd">The agent for systemd units.</param>
+/// <param name="lsb">The agent for init scripts.</param>
+/// <param name="secrets">Resolves secret references in parameters. Fence agents resolve their own.</param>
+/// <param name="started">Tracks which resources may be running here, for when an agent cannot be executed.</param>
 public sealed class HostAgents(
     IResourceAgents ocf, IResourceAgents builtIn, IResourceAgents fencing, IResourceAgents systemd, LsbAgents lsb,
     SecretStore secrets, StartRecord started) : IResourceAgents
 {
-    /// <summary>Hears when an address that a resource holds goes; null for nobody.</summary>
+    /// <summary>Detects when an IP address held by a resource disappears; null to disable this.</summary>
     public AddressWatch? Addresses { get; init; }
 
     /// <inheritdoc/>
@@ -29,7 +31,7 @@ public sealed class HostAgents(
             return await RunWith(request, cancel).ConfigureAwait(false);
         }
 
-        // Without its secret a resource cannot run here; it may be able to stop.
+        // A missing secret fails every action except stop, which may succeed without it.
         var (error, parameters) = await secrets.Resolve(request.Parameters, request.Timeout, cancel)
             .ConfigureAwait(false);
         var found = request.Parameters.Where(pair => SecretChecks.IsReference(pair.Value))
@@ -49,7 +51,7 @@ public sealed class HostAgents(
         "stonith" => fencing.Run(request, cancel),
         "systemd" => systemd.Run(request, cancel),
         "lsb" => lsb.Run(request, cancel),
-        // An init script where there is one, else a unit.
+        // The "service" class uses an init script if one exists, and otherwise a systemd unit.
         "service" when lsb.Has(request.Agent.Type) => lsb.Run(request, cancel),
         "service" => systemd.Run(request, cancel),
         var other => Task.FromResult(

@@ -2,50 +2,50 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Agents;
 
-/// <summary>What an agent sees of the cluster, and how it tells others: attributes of nodes, which go through the
-/// cluster's log.</summary>
+/// <summary>A built-in agent's access to the cluster state. Agents on different nodes communicate through node
+/// attributes, which are committed to the cluster log.</summary>
 public interface IClusterFacts
 {
-    /// <summary>This node.</summary>
+    /// <summary>This node's name.</summary>
     string Self { get; }
 
-    /// <summary>True while this node is in an active epoch.</summary>
+    /// <summary>True while this node is in an active epoch, so that it can commit changes.</summary>
     bool IsActive { get; }
 
-    /// <summary>Names of the nodes that are members, sorted; empty where that is not known.</summary>
+    /// <summary>The sorted names of the current members; empty if the membership is unknown.</summary>
     ValueList<string> Members { get; }
 
-    /// <summary>A node's host is there, whether or not this program answers on it: what it runs goes on.</summary>
+    /// <summary>True if a node's host is still up, even if its daemon is not responding. Its resources then keep
+    /// running.</summary>
     bool HasHost(string node);
 
-    /// <summary>Nothing runs on a node: it was fenced, or it left in order.</summary>
+    /// <summary>True if a node is known to run nothing, because it was fenced or shut down cleanly.</summary>
     bool IsOff(string node);
 
-    /// <summary>Names of all nodes of the configuration, sorted.</summary>
+    /// <summary>The sorted names of all configured nodes.</summary>
     ValueList<string> Nodes { get; }
 
-    /// <summary>The first address of a node; its name where none is known.</summary>
+    /// <summary>Returns a node's first address, or its name if no address is known.</summary>
     string AddressOf(string node);
 
-    /// <summary>An attribute of a node that is gone when the node leaves; null for none.</summary>
+    /// <summary>Returns a transient node attribute, which is cleared when the node leaves, or null if it is not
+    /// set.</summary>
     string? Attribute(string node, string name);
 
-    /// <summary>An option of the cluster; null for none.</summary>
+    /// <summary>Returns a cluster option, or null if it is not set.</summary>
     string? Option(string name);
 
-    /// <summary>Sets an attribute of this node, or removes it (null); done once it is committed.</summary>
-    /// <returns>Empty, or why it is not.</returns>
+    /// <summary>Sets a transient attribute of this node, or removes it if the value is null. Completes when the change
+    /// is committed.</summary>
+    /// <returns>An error message, or empty on success.</returns>
     Task<string> SetAttribute(string name, string? value, CancellationToken cancel);
 
-    /// <summary>Sets an option of the cluster where it still has the value that was seen; done once it is
-    /// committed.</summary>
-    /// <param name="name">Its name.</param>
-    /// <param name="seen">What it was seen to be; empty where there was none.</param>
-    /// <param name="value">What it shall be.</param>
-    /// <param name="cancel">Ends the waiting.</param>
-    /// <returns>Empty, or why it is not.</returns>
+    /// <summary>Sets a cluster option by compare-and-swap. Completes when the change is committed.</summary>
+    /// <param name="seen">The expected current value; empty if the option is expected to be unset.</param>
+    /// <param name="value">The new value.</param>
+    /// <returns>An error message, or empty on success.</returns>
     Task<string> SetOption(string name, string seen, string value, CancellationToken cancel);
 
-    /// <summary>Completes with the next change of what is known.</summary>
+    /// <summary>Returns a task that completes at the next change of the cluster state.</summary>
     Task NextChange(CancellationToken cancel);
 }

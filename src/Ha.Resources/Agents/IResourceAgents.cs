@@ -2,59 +2,62 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Agents;
 
-/// <summary>One call of an agent.</summary>
+/// <summary>The input of one call of a resource agent.</summary>
 public sealed record AgentRequest
 {
-    /// <summary>The agent.</summary>
+    /// <summary>The agent to call.</summary>
     public required AgentName Agent { get; init; }
 
-    /// <summary>The resource (instance).</summary>
+    /// <summary>The ID of the resource or clone instance.</summary>
     public required string ResourceId { get; init; }
 
-    /// <summary>start, stop, monitor, ...</summary>
+    /// <summary>The action, such as start, stop or monitor.</summary>
     public required string Action { get; init; }
 
-    /// <summary>Zero for a call that does not recur; a monitor with zero is a probe.</summary>
+    /// <summary>The interval of a recurring operation, otherwise zero. A monitor with a zero interval is a
+    /// probe.</summary>
     public TimeSpan Interval { get; init; }
 
-    /// <summary>The agent and all that it started in its process group are killed then.</summary>
+    /// <summary>The time after which the agent and its process group are killed.</summary>
     public required TimeSpan Timeout { get; init; }
 
     /// <summary>The agent's parameters.</summary>
     public ValueMap<string> Parameters { get; init; }
 
-    /// <summary>Values among them that were looked up as secrets: no log and no reason may show them.</summary>
+    /// <summary>The parameter values that were resolved from secrets. They must not appear in logs or exit
+    /// reasons.</summary>
     public ValueList<string> Secrets { get; init; }
 
-    /// <summary>What the agent is told beside them: CRM_meta_* without the prefix.</summary>
+    /// <summary>The meta attributes passed to the agent, named without the <c>CRM_meta_</c> prefix.</summary>
     public ValueMap<string> Meta { get; init; }
 
     /// <summary>Name of this node.</summary>
     public required string Node { get; init; }
 
-    /// <summary>Place of the committed intent among all changes: grows with each, and is never given twice. 0 for a
-    /// call that is repeated, or that no intent stands behind.</summary>
+    /// <summary>The log index of the committed intent for this call, which is unique and increasing. It is 0 for a
+    /// repetition of a recurring operation and for a call without an intent.</summary>
     public long IntendedAt { get; init; }
 
-    /// <summary>The exit code that means that all is as the cluster believes.</summary>
+    /// <summary>The exit code that matches the state that the cluster expects the resource to be in.</summary>
     public int Expected { get; init; }
 }
 
-/// <summary>How a call ended.</summary>
-/// <param name="Status">Done when the agent answered, whatever it said.</param>
-/// <param name="ExitCode">The agent's exit code; 1 where it was killed.</param>
-/// <param name="ExitReason">Why it failed, in its own words, at most 512 characters, safe to print; empty for
-/// none.</param>
-/// <param name="Took">How long it ran.</param>
+/// <summary>The result of one call of a resource agent.</summary>
+/// <param name="Status">Done if the agent ran to completion, whatever its exit code.</param>
+/// <param name="ExitCode">The agent's exit code; 1 if it was killed.</param>
+/// <param name="ExitReason">The agent's explanation of a failure, sanitized and limited to 512 characters; empty if
+/// there is none.</param>
+/// <param name="Took">How long the agent ran.</param>
 public sealed record AgentResult(OperationStatus Status, int ExitCode, string ExitReason, TimeSpan Took)
 {
-    /// <summary>False where the agent could not even be begun, so that nothing is known of the resource and nothing was
-    /// done to it: see <see cref="StartRecord"/>.</summary>
+    /// <summary>False if the agent could not be executed. The result then reveals nothing about the resource, and the
+    /// resource is unchanged; see <see cref="StartRecord"/>.</summary>
     public bool WasRun { get; init; } = true;
 
-    /// <summary>An agent that could not be begun.</summary>
-    /// <param name="exitCode">5 for one that is not there, else what it would say itself.</param>
-    /// <param name="reason">What is wrong and, where it is known, what to do.</param>
+    /// <summary>Returns the result for an agent that could not be executed.</summary>
+    /// <param name="exitCode">5 if the agent is not installed, otherwise the OCF code that best describes the
+    /// problem.</param>
+    /// <param name="reason">The problem and, if known, how to fix it.</param>
     public static AgentResult NotRun(int exitCode, string reason) => new(
         exitCode == 5 ? OperationStatus.NotInstalled : OperationStatus.Error, exitCode, reason, TimeSpan.Zero)
     {
@@ -62,45 +65,45 @@ public sealed record AgentResult(OperationStatus Status, int ExitCode, string Ex
     };
 }
 
-/// <summary>All agents of a host. The real ones are one implementation, a simulated world another.</summary>
+/// <summary>Runs resource agents on a host. The simulator has its own implementation.</summary>
 public interface IResourceAgents
 {
-    /// <summary>Runs one action. Never fails but by being cancelled: what goes wrong is in the result.</summary>
+    /// <summary>Runs one action. Errors are reported in the result; only cancellation throws.</summary>
     Task<AgentResult> Run(AgentRequest request, CancellationToken cancel);
 }
 
-/// <summary>One call of a fence agent.</summary>
+/// <summary>The input of one call of a fence agent.</summary>
 public sealed record FenceRequest
 {
-    /// <summary>The device: a fencing resource's id.</summary>
+    /// <summary>The resource ID of the fence device.</summary>
     public required string DeviceId { get; init; }
 
-    /// <summary>The agent.</summary>
+    /// <summary>The fence agent to call.</summary>
     public required AgentName Agent { get; init; }
 
-    /// <summary>on, off, reboot, status, monitor, list.</summary>
+    /// <summary>The action: on, off, reboot, status, monitor or list.</summary>
     public required string Action { get; init; }
 
-    /// <summary>Name of the node; empty for monitor and list.</summary>
+    /// <summary>The name of the node to act on; empty for monitor and list.</summary>
     public string Target { get; init; } = "";
 
-    /// <summary>The device's parameters, those that begin with pcmk_ among them.</summary>
+    /// <summary>The device's parameters, including the <c>pcmk_*</c> parameters.</summary>
     public ValueMap<string> Parameters { get; init; }
 
-    /// <summary>The agent is killed then.</summary>
+    /// <summary>The time after which the agent is killed.</summary>
     public required TimeSpan Timeout { get; init; }
 }
 
-/// <summary>How a fencing call ended.</summary>
-/// <param name="Succeeded">The agent says that it did it, and that it made sure.</param>
-/// <param name="Text">What it said or what went wrong, safe to print.</param>
-/// <param name="Output">First 64 KiB of what it printed.</param>
-/// <param name="Took">How long it ran.</param>
+/// <summary>The result of one call of a fence agent.</summary>
+/// <param name="Succeeded">True if the agent reported that it performed and verified the action.</param>
+/// <param name="Text">The agent's message or a description of the error, sanitized for printing.</param>
+/// <param name="Output">Up to 64 KiB of the agent's standard output.</param>
+/// <param name="Took">How long the agent ran.</param>
 public sealed record FenceResult(bool Succeeded, string Text, string Output, TimeSpan Took);
 
-/// <summary>All fence agents of a host.</summary>
+/// <summary>Runs fence agents on a host.</summary>
 public interface IFenceAgents
 {
-    /// <summary>Runs one action. Never fails but by being cancelled.</summary>
+    /// <summary>Runs one action. Errors are reported in the result; only cancellation throws.</summary>
     Task<FenceResult> Run(FenceRequest request, CancellationToken cancel);
 }

@@ -1,32 +1,32 @@
 namespace Ha.Resources.Agents;
 
-/// <summary>Exit codes of agents. Source: OCF resource agent API 1.1.</summary>
+/// <summary>The exit codes of resource agents. Source: OCF resource agent API 1.1.</summary>
 internal static class OcfExit
 {
-    /// <summary>Done; of a monitor: it runs.</summary>
+    /// <summary>OCF_SUCCESS. For a monitor, the resource is running.</summary>
     public const int Ok = 0;
 
-    /// <summary>It did not work.</summary>
+    /// <summary>OCF_ERR_GENERIC: the action failed.</summary>
     public const int Failed = 1;
 
-    /// <summary>There is no such action.</summary>
+    /// <summary>OCF_ERR_UNIMPLEMENTED: the agent does not support the action.</summary>
     public const int Unimplemented = 3;
 
-    /// <summary>This host lacks what it needs.</summary>
+    /// <summary>OCF_ERR_INSTALLED: something that the resource needs is missing on this host.</summary>
     public const int NotInstalled = 5;
 
-    /// <summary>Its parameters are wrong, on every host.</summary>
+    /// <summary>OCF_ERR_CONFIGURED: the parameters are invalid, so the resource cannot run on any host.</summary>
     public const int Misconfigured = 6;
 
-    /// <summary>It is stopped.</summary>
+    /// <summary>OCF_NOT_RUNNING: the resource is stopped.</summary>
     public const int NotRunning = 7;
 
-    /// <summary>It runs, promoted.</summary>
+    /// <summary>OCF_RUNNING_PROMOTED: the resource is running in the promoted role.</summary>
     public const int RunningPromoted = 8;
 
-    /// <summary>It is promoted, and has failed.</summary>
+    /// <summary>OCF_FAILED_PROMOTED: the resource has failed in the promoted role.</summary>
     public const int FailedPromoted = 9;
 
-    /// <summary>It runs, and is not quite well.</summary>
+    /// <summary>OCF_DEGRADED: the resource is running but has a problem.</summary>
     public const int Degraded = 190;
 }

@@ -6,12 +6,12 @@ using Ha.Resources.Linux.Processes;
 
 namespace Ha.Resources.Agents;
 
-/// <summary>Processes of operations that are under way, as files in a folder that a reboot empties. When this program
-/// is killed, its agents go on: the next program learns of them here, and begins nothing on their resource before
-/// they have ended or their time is over and they were killed. Otherwise a start that is still under way would not be
-/// seen by the first look.</summary>
-/// <param name="folder">The folder; it is made when the first operation begins.</param>
-/// <param name="groups">Where processes are; null for nowhere of their own.</param>
+/// <summary>Records the processes of running operations as files in a directory that is cleared at reboot.</summary>
+/// <remarks>Agents keep running when the daemon is killed. The restarted daemon finds them here, and runs no operation
+/// on their resource until they have exited or have been killed at their timeout. Otherwise its first probe could miss
+/// a start that is still in progress.</remarks>
+/// <param name="folder">The journal directory, which is created on first use.</param>
+/// <param name="groups">The resources' cgroups; null if cgroups are not used.</param>
 public sealed class OperationJournal(string folder, ResourceGroups? groups = null)
 {
     private const int PollSliceMs = 500;
@@ -19,13 +19,12 @@ public sealed class OperationJournal(string folder, ResourceGroups? groups = nul
     private readonly Lock _gate = new();
     private Dictionary<string, List<Leftover>>? _leftovers;
 
-    /// <summary>An operation's process has begun: the leader of its own group.</summary>
-    /// <param name="pid">The process.</param>
-    /// <param name="resource">The resource.</param>
-    /// <param name="timeout">When it is killed at the latest, from now on.</param>
+    /// <summary>Records that an operation's process has started.</summary>
+    /// <param name="pid">The process, which leads its own process group.</param>
+    /// <param name="timeout">The time from now after which the process must be killed.</param>
     public void Begin(int pid, string resource, TimeSpan timeout)
     {
-        // Where nothing can be written the operation goes on: the journal is for the next program alone.
+        // A write failure does not stop the operation, because the journal matters only after a daemon restart.
         try
         {
             _ = Leftovers();
@@ -40,11 +39,11 @@ public sealed class OperationJournal(string folder, ResourceGroups? groups = nul
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // As said above.
+            // Continue without a journal entry.
         }
     }
 
-    /// <summary>It has ended.</summary>
+    /// <summary>Removes the entry of an operation whose process has exited.</summary>
     public void End(int pid)
     {
         try
@@ -53,13 +52,12 @@ public sealed class OperationJournal(string folder, ResourceGroups? groups = nul
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // What stays names a process that is gone.
+            // A stale entry is harmless, because its process no longer exists.
         }
     }
 
-    /// <summary>Waits until nothing that an earlier program began on this resource is under way.</summary>
-    /// <param name="resource">The resource.</param>
-    /// <param name="cancel">Ends the waiting.</param>
+    /// <summary>Waits until all operations that a previous daemon process started on this resource have
+    /// ended.</summary>
     public Task Settle(string resource, CancellationToken cancel)
     {
         List<Leftover>? mine;
@@ -86,7 +84,7 @@ public sealed class OperationJournal(string folder, ResourceGroups? groups = nul
         }
     }
 
-    // Read once, before this program writes any: what is there then was left behind.
+    // Loaded once, before this daemon writes any entry, so every entry found was left by a previous daemon process.
     private Dictionary<string, List<Leftover>> Leftovers()
     {
         lock (_gate)
@@ -171,9 +169,8 @@ public sealed class OperationJournal(string folder, ResourceGroups? groups = nul
         }
     }
 
-    // When a process started, in ticks since boot (field 22 of /proc/PID/stat): its number may be another's by now. 0
-    // for
-    // one that is gone, or is waited for by its parent alone.
+    // Returns a process's start time in ticks since boot (field 22 of /proc/PID/stat), which guards against PID reuse.
+    // Returns 0 if the process is gone or is a zombie.
     internal static long StartOf(int pid) => GroupProcess.Find(pid)?.StartedAt ?? 0;
 
     private sealed record Leftover(int Pid, long Start, long UntilAt, string Resource);

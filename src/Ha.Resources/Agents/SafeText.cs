@@ -3,13 +3,14 @@ using Ha.Hocon;
 
 namespace Ha.Resources.Agents;
 
-/// <summary>Text of strangers, made safe for logs and terminals.</summary>
+/// <summary>Sanitizes untrusted text for logs and terminals.</summary>
 internal static class SafeText
 {
-    /// <summary>Longest reason that is kept.</summary>
+    /// <summary>The length at which text is truncated.</summary>
     public const int MaxLength = 512;
 
-    /// <summary>At most <see cref="MaxLength"/> characters, control characters written out.</summary>
+    /// <summary>Returns the text truncated to about <see cref="MaxLength"/> characters, with control characters
+    /// escaped.</summary>
     public static string Of(string text)
     {
         var safe = new StringBuilder();

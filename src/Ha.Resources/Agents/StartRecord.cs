@@ -2,24 +2,27 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Agents;
 
-/// <summary>What the cluster may have running on this host since it booted. An agent that cannot be run (it is missing,
-/// not executable, its interpreter or its secret is not there) says nothing of its resource: this record does. What was
-/// never started here is not there, and needs no stop; what was started may run, whatever became of its agent.
-/// </summary>
-/// <remarks>Everything that runs agents on a host asks it twice: <see cref="Begins"/> and <see cref="Ends"/>.</remarks>
+/// <summary>Tracks which resources may have been started on this host since it booted.</summary>
+/// <remarks>
+/// <para>If an agent cannot be executed (it, its interpreter or its secret is missing, or it is not executable), this
+/// record determines the resource's state instead. A resource that was never started here is stopped and needs no stop
+/// action. One that was started may still be running.</para>
+/// <para>Code that runs agents must call <see cref="Begins"/> before each operation and <see cref="Ends"/> after
+/// it.</para>
+/// </remarks>
 public class StartRecord
 {
     private readonly Lock _gate = new();
     private readonly HashSet<string> _others = new(StringComparer.Ordinal);
 
-    /// <summary>What is taken of a resource that the record does not name. True where an earlier program may have
-    /// started things of which nobody kept a record.</summary>
+    /// <summary>True if unlisted resources are assumed to be possibly running, because a previous daemon process may
+    /// have started resources without recording them.</summary>
     protected bool IsOpen { get; init; }
 
-    /// <summary>The resources of which the opposite is known.</summary>
+    /// <summary>The resources that are known to differ from the default given by <see cref="IsOpen"/>.</summary>
     protected IReadOnlyCollection<string> Named => _others;
 
-    /// <summary>True unless it is known that nothing of a resource (instance) was left running here.</summary>
+    /// <summary>True unless the resource or clone instance is known not to be running on this host.</summary>
     public bool MayRun(string resource)
     {
         lock (_gate)
@@ -28,8 +31,9 @@ public class StartRecord
         }
     }
 
-    /// <summary>An operation is about to begin: from a start on the resource may run.</summary>
-    /// <returns>What <see cref="Ends"/> needs: whether it may have run before.</returns>
+    /// <summary>Records that an operation is about to begin. A resource counts as possibly running from the moment its
+    /// start begins.</summary>
+    /// <returns>Whether the resource may have been running before. Pass this to <see cref="Ends"/>.</returns>
     public bool Begins(AgentRequest request)
     {
         var mayRun = MayRun(request.ResourceId);
@@ -41,11 +45,9 @@ public class StartRecord
         return mayRun;
     }
 
-    /// <summary>An operation has ended.</summary>
-    /// <param name="request">The operation.</param>
-    /// <param name="result">What came of it.</param>
-    /// <param name="mayHaveRun">What <see cref="Begins"/> said.</param>
-    /// <returns>What is to be believed of it.</returns>
+    /// <summary>Records the result of an operation.</summary>
+    /// <param name="mayHaveRun">The value that <see cref="Begins"/> returned.</param>
+    /// <returns>The result to report, which is adjusted if the agent could not be executed.</returns>
     public AgentResult Ends(AgentRequest request, AgentResult result, bool mayHaveRun)
     {
         if (!result.WasRun)
@@ -67,11 +69,10 @@ public class StartRecord
         return result;
     }
 
-    /// <summary>Takes over what was kept.</summary>
+    /// <summary>Loads a previously saved list of resources.</summary>
     protected void Restore(IEnumerable<string> named) => _others.UnionWith(named);
 
-    /// <summary>Keeps the record for the program that comes after this one. Called while nobody else changes it.
-    /// </summary>
+    /// <summary>Persists the record for the next daemon process. The record does not change during this call.</summary>
     protected virtual void Save()
     {
     }
@@ -80,7 +81,8 @@ public class StartRecord
         (request.Action, request.Interval.Ticks, mayRun) switch
         {
             ("monitor", 0, false) => result with { Status = OperationStatus.NotInstalled, ExitCode = 5 },
-            // "Not installed" would mean that it is stopped.
+            // Report a generic error, because a probe result of "not installed" would mean that the resource is
+            // stopped.
             ("monitor", 0, true) => result with
             {
                 Status = OperationStatus.Error,

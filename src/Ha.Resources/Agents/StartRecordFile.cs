@@ -3,21 +3,21 @@ using Ha.Resources.Linux;
 
 namespace Ha.Resources.Agents;
 
-/// <summary>A <see cref="StartRecord"/> in a file beside the log, good for one boot of the host: a program that is
-/// started anew knows what those before it have started.</summary>
+/// <summary>A <see cref="StartRecord"/> stored in a file next to the cluster log, so that it survives a daemon restart.
+/// It is valid for one boot of the host.</summary>
 public sealed class StartRecordFile : StartRecord
 {
     private const string FileName = "started";
     private const string OpenWord = "all-but";
     private const string ClosedWord = "only";
 
-    // One write within a page is whole or not at all, whenever the program ends.
+    // A single write within one page is atomic, even if the daemon is killed.
     private const int PageBytes = 4096;
 
     private readonly string _path;
     private readonly string _boot;
 
-    // Of the file as this program left it; the text is ASCII.
+    // The file's length as this daemon last wrote it. The text is ASCII, so characters equal bytes.
     private int _length = int.MaxValue;
 
     private StartRecordFile(string path, string boot, bool isOpen, IEnumerable<string> named)
@@ -27,13 +27,14 @@ public sealed class StartRecordFile : StartRecord
         Save();
     }
 
-    /// <summary>Names this life of the host; empty where it cannot be told.</summary>
+    /// <summary>An identifier of the host's current boot; empty if it cannot be determined.</summary>
     public string Boot => _boot;
 
-    /// <summary>Reads the record. Where there is none of this boot, nothing was started in it, unless the log was
-    /// written in it: then by a program that kept no record, and everything may run.</summary>
-    /// <param name="folder">Where the log is. To be called before the log is opened.</param>
-    /// <param name="now">The wall clock.</param>
+    /// <summary>Loads the record; call this before opening the cluster log. If there is no record for this boot,
+    /// nothing counts as started, unless the cluster log was written during this boot. In that case a daemon ran
+    /// without keeping a record, and any resource may be running.</summary>
+    /// <param name="folder">The directory of the cluster log.</param>
+    /// <param name="now">The current wall-clock time.</param>
     public static StartRecordFile Open(string folder, DateTimeOffset now)
     {
         var boot = HostBoot.Read(now);
@@ -48,7 +49,8 @@ public sealed class StartRecordFile : StartRecord
     {
         var text = string.Join('\n', [_boot, IsOpen ? OpenWord : ClosedWord, .. Named.Select(Uri.EscapeDataString)]);
 
-        // Each start and stop waits for this, and ext4 sends a file to the disk when it takes another's place.
+        // Overwrite in place if possible. Every start and stop waits for this write, and ext4 flushes a file to disk
+        // when it is renamed over another.
         _length = Math.Max(_length, text.Length);
         if (_length <= PageBytes && KernelFile.TryWrite(_path, text.PadRight(_length, '\n')))
         {
@@ -68,7 +70,8 @@ public sealed class StartRecordFile : StartRecord
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // An old record would be believed; without one the next program takes it that everything may run.
+            // Delete the outdated record so that it is not trusted. Without a record, the next daemon process assumes
+            // that any resource may be running.
             Remove(_path);
         }
     }
@@ -81,7 +84,8 @@ public sealed class StartRecordFile : StartRecord
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // A disk that takes nothing has no vote either: its node starts nothing.
+            // If the disk is not writable at all, the node cannot write the cluster log either, so it has no vote and
+            // starts nothing.
         }
     }
 
@@ -100,9 +104,10 @@ public sealed class StartRecordFile : StartRecord
     private static bool IsWrittenSince(string folder, DateTimeOffset boot) => Directory.Exists(folder)
         && Directory.EnumerateFiles(folder, "log.db*").Any(file => File.GetLastWriteTimeUtc(file) >= boot.UtcDateTime);
 
-    /// <summary>One life of the host, or of the container that stands for it: what ran before is gone.</summary>
-    /// <param name="Name">Another one after each boot; empty where it cannot be told.</param>
-    /// <param name="At">When it began.</param>
+    /// <summary>One boot of the host, or one start of the container that acts as the host. No process survives from an
+    /// earlier boot.</summary>
+    /// <param name="Name">An identifier that changes at each boot; empty if it cannot be determined.</param>
+    /// <param name="At">The boot time.</param>
     private sealed record HostBoot(string Name, DateTimeOffset At)
     {
         private const int TicksPerSecond = 100;

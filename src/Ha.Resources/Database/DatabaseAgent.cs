@@ -4,36 +4,35 @@ using Ha.Resources.Agents;
 
 namespace Ha.Resources.Database;
 
-/// <summary>One resource of a database on this host, as the policy engine orders it about.</summary>
+/// <summary>One database resource on this host. Its methods implement the resource actions, and return an OCF exit code
+/// and an exit reason.</summary>
 internal interface IDatabaseInstance : IDisposable
 {
-    /// <summary>Starts the server, to follow.</summary>
+    /// <summary>Starts the server as a replica.</summary>
     Task<(int Code, string Reason)> Start(TimeSpan limit, CancellationToken cancel);
 
-    /// <summary>Ends it.</summary>
+    /// <summary>Stops the server.</summary>
     Task<(int Code, string Reason)> Stop(TimeSpan limit);
 
-    /// <summary>Makes it primary.</summary>
+    /// <summary>Promotes the server to primary.</summary>
     Task<(int Code, string Reason)> Promote(TimeSpan limit, CancellationToken cancel);
 
-    /// <summary>Makes it follow again.</summary>
+    /// <summary>Demotes the server to a replica.</summary>
     Task<(int Code, string Reason)> Demote(TimeSpan limit);
 
-    /// <summary>How it is.</summary>
+    /// <summary>Returns the server's current state.</summary>
     Task<(int Code, string Reason)> Monitor(CancellationToken cancel);
 
-    /// <summary>What this host lacks for it; empty for nothing.</summary>
+    /// <summary>Returns an error message if the required software is missing or unusable on this host, otherwise
+    /// empty.</summary>
     Task<string> Missing(CancellationToken cancel);
 }
 
-/// <summary>An agent of databases with one primary: finds the instance that an operation is for, and has it act.
-/// </summary>
-/// <typeparam name="TSettings">Its parameters, read.</typeparam>
-/// <typeparam name="TInstance">Its instances.</typeparam>
-/// <param name="facts">What it sees of the cluster.</param>
-/// <param name="time">The clock.</param>
-/// <param name="log">Where it tells what it does.</param>
-/// <param name="type">Its name without the class.</param>
+/// <summary>The base class of agents for single-primary databases. It keeps one instance per resource and dispatches
+/// each operation to it.</summary>
+/// <typeparam name="TSettings">The parsed resource parameters.</typeparam>
+/// <typeparam name="TInstance">The per-resource instance.</typeparam>
+/// <param name="type">The agent's name without its class.</param>
 internal abstract class DatabaseAgent<TSettings, TInstance>(
     IClusterFacts facts, TimeProvider time, Action<string> log, string type) : IResourceAgents, IDisposable
     where TSettings : class
@@ -42,7 +41,8 @@ internal abstract class DatabaseAgent<TSettings, TInstance>(
     private readonly Lock _gate = new();
     private readonly Dictionary<string, TInstance> _instances = new(StringComparer.Ordinal);
 
-    /// <summary>Told the resource whose server ended, so that nobody waits for the next monitor.</summary>
+    /// <summary>Called with a resource's ID when its server process exits, so that a monitor runs
+    /// immediately.</summary>
     public Action<string>? ServerEnded { get; init; }
 
     /// <inheritdoc/>
@@ -55,7 +55,7 @@ internal abstract class DatabaseAgent<TSettings, TInstance>(
             SafeText.Of(reason), time.GetElapsedTime(began));
     }
 
-    /// <summary>Stops watching. The servers go on, and are found again.</summary>
+    /// <summary>Stops all reconcile loops. The servers keep running, and the next daemon process adopts them.</summary>
     public void Dispose()
     {
         lock (_gate)
@@ -69,31 +69,29 @@ internal abstract class DatabaseAgent<TSettings, TInstance>(
         }
     }
 
-    /// <summary>Reads the parameters; null, with the reason, where they are wrong.</summary>
+    /// <summary>Parses the resource's parameters. Returns null and an error message if they are invalid.</summary>
     protected abstract (TSettings? Settings, string Error) Read(ValueMap<string> parameters);
 
-    /// <summary>The server's account.</summary>
+    /// <summary>Returns the name of the account that the server runs as.</summary>
     protected abstract string UserOf(TSettings settings);
 
-    /// <summary>The account that an instance works with.</summary>
+    /// <summary>Returns the account that an existing instance uses.</summary>
     protected abstract ServerAccount AccountOf(TInstance instance);
 
-    /// <summary>Gives an instance new settings.</summary>
-    /// <returns>False where they are about other data.</returns>
+    /// <summary>Applies new settings to an existing instance.</summary>
+    /// <returns>False if they name a different data directory, which requires a new instance.</returns>
     protected abstract bool TryTake(TInstance instance, TSettings settings);
 
-    /// <summary>Makes an instance.</summary>
-    /// <param name="settings">The settings.</param>
-    /// <param name="account">The server's account.</param>
-    /// <param name="own">What the resource's instances tell each other.</param>
-    /// <param name="clock">The clock.</param>
-    /// <param name="tell">Where the instance tells what it does.</param>
-    /// <param name="ended">Told when the server's process ended.</param>
+    /// <summary>Creates the instance for a resource.</summary>
+    /// <param name="own">The resource's node attributes and sync record.</param>
+    /// <param name="tell">Writes a message to the daemon's log.</param>
+    /// <param name="ended">Called when the server process exits.</param>
     protected abstract TInstance Make(
         TSettings settings, ServerAccount account, InstanceFacts own, TimeProvider clock, Action<string> tell,
         Action ended);
 
-    /// <summary>What may go wrong with a server.</summary>
+    /// <summary>True if the exception is an expected failure of the server or its connection rather than a
+    /// bug.</summary>
     protected abstract bool IsExpected(Exception failure);
 
     private async Task<(int Code, string Reason)> Act(AgentRequest request, CancellationToken cancel)
@@ -141,7 +139,7 @@ internal abstract class DatabaseAgent<TSettings, TInstance>(
         {
             var known = _instances.GetValueOrDefault(id);
 
-            // To look an account up reads a file, and monitors come often.
+            // Monitors reuse the cached account, because they run often and a lookup reads /etc/passwd.
             (var account, missing) = isOften && known is not null && AccountOf(known) is var seen
                 && seen.Name == UserOf(settings) ? (seen, "") : ServerAccount.Find(UserOf(settings));
             instance = null;

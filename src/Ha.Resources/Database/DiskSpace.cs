@@ -2,17 +2,18 @@ using System.Globalization;
 
 namespace Ha.Resources.Database;
 
-/// <summary>Whether there is room for what a server writes.</summary>
+/// <summary>Checks the free disk space of a database directory.</summary>
 internal static class DiskSpace
 {
-    /// <summary>What a person must know of a folder's disk; empty while there is room.</summary>
+    /// <summary>Returns a warning if the directory's file system has less than the given free space, otherwise
+    /// empty.</summary>
     public static string Warning(ServerAccount account, string path, long leastBytes)
     {
         try
         {
             var free = account.Files(() => new DriveInfo(path).AvailableFreeSpace);
 
-            // In steps, so that a disk that fills up is not a new message each time.
+            // Report only two coarse levels, so that the message does not change continuously as the disk fills.
             return free >= leastBytes ? "" : string.Create(
                 CultureInfo.InvariantCulture,
                 $"the disk of {path} is full (less than {(free < leastBytes / 8 ? 8 : 64)} MiB left): make room, or writes fail");

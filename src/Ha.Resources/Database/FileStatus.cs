@@ -2,11 +2,12 @@ using System.Runtime.InteropServices;
 
 namespace Ha.Resources.Database;
 
-/// <summary>What the kernel says of a file: two names with the same device and number are one file.</summary>
-/// <param name="Device">Where it is.</param>
-/// <param name="Number">Its number there.</param>
-/// <param name="Owner">Number of its account.</param>
-/// <param name="Mode">Kind and permissions.</param>
+/// <summary>The result of statx(2) for a file. Two paths with the same device and inode number are the same
+/// file.</summary>
+/// <param name="Device">The device that contains the file.</param>
+/// <param name="Number">The inode number.</param>
+/// <param name="Owner">The owner's user ID.</param>
+/// <param name="Mode">The file type and permission bits.</param>
 internal sealed partial record FileStatus(ulong Device, ulong Number, uint Owner, int Mode)
 {
     private const int CurrentFolder = -100;
@@ -17,15 +18,15 @@ internal sealed partial record FileStatus(ulong Device, ulong Number, uint Owner
     private const int WritableByOthers = 0x12;
     private const int MostLinks = 16;
 
-    /// <summary>They are one file.</summary>
+    /// <summary>True if both refer to the same file.</summary>
     public bool IsSameAs(FileStatus other) => Device == other.Device && Number == other.Number;
 
-    /// <summary>Asks; null where there is no such file, or it cannot be reached.</summary>
+    /// <summary>Returns the status of a path, or null if it does not exist or is inaccessible.</summary>
     public static FileStatus? Of(string path, bool follow = true)
     {
         unsafe
         {
-            // statx: the same layout on each machine, 256 bytes.
+            // struct statx is 256 bytes and has the same layout on every architecture.
             var answer = stackalloc uint[64];
             return StatusOf(CurrentFolder, path, follow ? 0 : DoNotFollow, BasicMask, answer) != 0 ? null
                 : new FileStatus(
@@ -34,8 +35,8 @@ internal sealed partial record FileStatus(ulong Device, ulong Number, uint Owner
         }
     }
 
-    /// <summary>Nobody but root can change where this path leads to: each folder on the way is root's, and nobody else
-    /// writes there.</summary>
+    /// <summary>True if only root can change what this path resolves to: every directory along it is owned by root and
+    /// is not writable by group or others.</summary>
     public static bool IsRootsAlone(string path) => IsRootsAlone(path, MostLinks);
 
     private static bool IsRootsAlone(string path, int links)
@@ -48,7 +49,7 @@ internal sealed partial record FileStatus(ulong Device, ulong Number, uint Owner
             switch (Of(next, follow: false))
             {
                 case null:
-                    // Nobody has put anything below what does not exist.
+                    // The rest of the path does not exist, so it cannot contain a planted symlink.
                     return true;
                 case { Owner: 0, Mode: var mode } when (mode & KindMask) == Link:
                     return links > 0 && File.ResolveLinkTarget(next, returnFinalTarget: false) is { } target

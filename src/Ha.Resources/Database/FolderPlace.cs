@@ -1,18 +1,20 @@
 namespace Ha.Resources.Database;
 
-/// <summary>New data takes the place of old data in a folder that stays, since it may be a link or a disk of its own.
-/// </summary>
+/// <summary>Replaces the contents of a data directory while keeping the directory itself, which may be a symlink or a
+/// mount point.</summary>
 internal static class FolderPlace
 {
-    /// <summary>What the new folder is called while it moves up.</summary>
+    /// <summary>The name of the staging subdirectory while its entries are being moved up into the data
+    /// directory.</summary>
     public const string MovingName = "ha-moving";
 
-    /// <summary>Lets one folder in another take the place of all that is there. First what is old goes, then the new
-    /// one has another name, and then it moves up: each step can be told by what is there.</summary>
-    /// <param name="folder">The folder.</param>
-    /// <param name="newName">The one in it.</param>
-    /// <param name="isOld">What goes.</param>
-    /// <param name="last">What makes it data: moved last.</param>
+    /// <summary>Replaces a directory's contents with those of one of its subdirectories. It deletes the old entries,
+    /// renames the subdirectory, and then moves the new entries up. The current step can be inferred from what exists,
+    /// so an interrupted call can be repeated.</summary>
+    /// <param name="folder">The directory whose contents are replaced.</param>
+    /// <param name="newName">The name of the subdirectory with the new contents.</param>
+    /// <param name="isOld">Selects the entries to delete.</param>
+    /// <param name="last">The entry that marks the data as valid, which is moved last.</param>
     public static void Take(string folder, string newName, Func<string, bool> isOld, string last)
     {
         var (fresh, moving) = (Path.Combine(folder, newName), Path.Combine(folder, MovingName));
@@ -38,13 +40,14 @@ internal static class FolderPlace
         }
     }
 
-    /// <summary>Names of what is there, without what a file system keeps there for itself.</summary>
+    /// <summary>Returns the names of a directory's entries, except lost+found and dot files.</summary>
     public static List<string> Entries(string folder) => Directory.GetFileSystemEntries(folder)
         .Select(path => Path.GetFileName(path))
         .Where(name => name != "lost+found" && !name.StartsWith('.'))
         .ToList();
 
-    /// <summary>Deletes a folder with all that is in it, a link or a file; nothing where there is none.</summary>
+    /// <summary>Deletes a file, a symlink or a whole directory tree. Does nothing if the entry does not
+    /// exist.</summary>
     public static void Delete(string path)
     {
         if (Directory.Exists(path))

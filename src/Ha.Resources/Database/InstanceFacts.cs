@@ -4,11 +4,10 @@ using Ha.Resources.Agents;
 
 namespace Ha.Resources.Database;
 
-/// <summary>What instances of one resource tell each other through the cluster: names and texts of its attributes, and
-/// the committed record.</summary>
-/// <param name="facts">The cluster.</param>
-/// <param name="resource">The resource.</param>
-/// <param name="type">Its agent: begins the names.</param>
+/// <summary>The state that the instances of one database resource share through the cluster: their node attributes and
+/// the committed <see cref="SyncRecord"/>.</summary>
+/// <param name="resource">The resource ID.</param>
+/// <param name="type">The agent type, which prefixes the attribute names.</param>
 internal sealed class InstanceFacts(IClusterFacts facts, string resource, string type = "postgresql")
 {
     private readonly string _position = $"{type}-position-{resource}";
@@ -20,15 +19,14 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
     private volatile Read? _read;
     private readonly Dictionary<string, string?> _told = new(StringComparer.Ordinal);
 
-    /// <summary>The cluster.</summary>
     public IClusterFacts Cluster => facts;
 
-    /// <summary>The committed record; null for none.</summary>
+    /// <summary>The committed sync record; null before the first promotion.</summary>
     public SyncRecord? Record
     {
         get
         {
-            // Asked for many times in each round.
+            // Cache the parsed record, because each reconcile pass reads it many times.
             var text = facts.Option(_record);
             if (_read is not { } read || read.Text != text)
             {
@@ -41,44 +39,51 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
 
     private sealed record Read(string? Text, SyncRecord? Record);
 
-    /// <summary>Commits a record where the one before is still the one that was seen.</summary>
+    /// <summary>Commits a new sync record by compare-and-swap: it fails unless the current record still equals
+    /// <paramref name="seen"/>.</summary>
     public Task<string> Write(SyncRecord? seen, SyncRecord next, CancellationToken cancel) =>
         facts.SetOption(_record, seen?.Text ?? "", next.Text, cancel);
 
-    /// <summary>What nodes ask for now: number of the question by node, this one left out.</summary>
-    /// <remarks>A question that was asked in another primary's place is over.</remarks>
+    /// <summary>The IDs of the promotion polls that other nodes currently have open.</summary>
+    /// <remarks>A poll that was started to replace an earlier primary is obsolete and is left out.</remarks>
     public IEnumerable<string> Questions => Others.Select(node => facts.Attribute(node, _question))
         .OfType<string>().Where(text => text.Split('|') is [.., var primary] && primary == (Record?.Primary ?? "-"));
 
-    /// <summary>A new question: who asks, when, and whose place is to be taken.</summary>
+    /// <summary>Builds the ID of a promotion poll from the candidate's name, a timestamp, a counter and the primary to
+    /// be replaced.</summary>
     public static string QuestionOf(string self, long at, long number, string? primary) =>
         string.Create(CultureInfo.InvariantCulture, $"{self}|{at}|{number}|{primary ?? "-"}");
 
-    /// <summary>Who asks a question.</summary>
+    /// <summary>Returns the node that started a promotion poll.</summary>
     public static string AskerOf(string question) => question.Split('|')[0];
 
-    /// <summary>Asks all nodes how far their data reaches; null takes the question back.</summary>
+    /// <summary>Starts a promotion poll, which asks all nodes for their replication position. Null withdraws the
+    /// poll.</summary>
     public Task<string> Ask(string? question, CancellationToken cancel) => Tell(_question, question, cancel);
 
-    /// <summary>Answers: to a question, or unasked.</summary>
+    /// <summary>Publishes this node's replication position, either in answer to a promotion poll or
+    /// unsolicited.</summary>
     public Task<string> Answer(string question, DataReport own, CancellationToken cancel) => Tell(
         _position,
         string.Create(CultureInfo.InvariantCulture, $"{question} {own.SystemId} {own.Position} {(own.IsAtRest ? "rest" : "primary")}"),
         cancel);
 
-    /// <summary>Says where this node's data ends, after its server was stopped as the primary of this record. Only a
-    /// promotion, which begins with another record, lets its log grow again: so nobody need ask.</summary>
+    /// <summary>Publishes this node's final position after it stopped being the primary of the given sync record. No
+    /// poll is needed, because only a promotion can advance the position again, and that commits a new record
+    /// first.</summary>
     public Task<string> AnswerAtEnd(SyncRecord record, DataReport own, CancellationToken cancel) =>
         Answer(EndOf(record), own, cancel);
 
-    /// <summary>What was answered to a question, and what the last primary said at its end.</summary>
+    /// <summary>Returns the answers to a promotion poll, plus the final position of the last primary if it published
+    /// one.</summary>
     public ValueList<DataReport> Answers(string question) => Reports(question)
         .Concat(Record is { } record ? Reports(EndOf(record)).Where(report => report.Node == record.Primary) : [])
         .ToValueList();
 
     private static string EndOf(SyncRecord record) => string.Create(CultureInfo.InvariantCulture, $"end-{record.Serial}");
 
-    /// <summary>What was answered to a question; to any where it is null.</summary>
+    /// <summary>Returns the positions that other nodes published in answer to the given poll, or to any poll if it is
+    /// null.</summary>
     public ValueList<DataReport> Reports(string? question) => Others
         .Select(node => (Node: node, Parts: (facts.Attribute(node, _position) ?? "").Split(' ')))
         .Where(one => one.Parts is [var asked, _, _, _] && (question is null || asked == question))
@@ -88,31 +93,33 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
         .OfType<DataReport>()
         .ToValueList();
 
-    /// <summary>Says that this node's server is primary, where its timeline began, and whether old primaries may be
-    /// rewound to it.</summary>
+    /// <summary>Publishes that this node's server is the primary, the position at which its timeline began, and whether
+    /// former primaries can be rewound from it yet.</summary>
     public Task<string> SayPrimary(ulong? fork, bool isReady, CancellationToken cancel) =>
         Tell(_primary, $"{WalPosition.TextOf(fork ?? 0)} {(isReady ? "ready" : "new")}", cancel);
 
-    /// <summary>Takes that back.</summary>
+    /// <summary>Removes the attribute that marks this node's server as the primary.</summary>
     public Task<string> SayNoPrimary(CancellationToken cancel) => Tell(_primary, null, cancel);
 
-    /// <summary>What a node says of itself as the primary: null where it is none.</summary>
+    /// <summary>Returns the values that a node published with <see cref="SayPrimary"/>, or null if the node is not a
+    /// primary.</summary>
     public (ulong Fork, bool IsReady)? PrimaryAt(string node) =>
         facts.Attribute(node, _primary)?.Split(' ') is [var fork, var word] && WalPosition.TryParseLsn(fork,
             out var lsn)
             ? (lsn, word == "ready") : null;
 
-    /// <summary>Sets this node's promotion score, or takes it away (null).</summary>
+    /// <summary>Sets this node's promotion score, or removes it if the score is null.</summary>
     public Task<string> Score(int? score, CancellationToken cancel) =>
         Tell(_score, score?.ToString(CultureInfo.InvariantCulture), cancel);
 
-    /// <summary>The promotion score that a node gave itself; null for none.</summary>
+    /// <summary>Returns a node's promotion score, or null if it has none.</summary>
     public int? ScoreOf(string node) => int.TryParse(
         facts.Attribute(node, _score), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var score)
             ? score : null;
 
-    /// <summary>Enough standbys are there for one of them to be promoted at once, and for its first commits: they are
-    /// members, would be promoted, and one of them must have each transaction.</summary>
+    /// <summary>True if this node is the recorded primary and a standby could replace it immediately. Enough
+    /// synchronous standbys must be members with a positive score that one of them has every acknowledged transaction,
+    /// and that the others can acknowledge the new primary's commits.</summary>
     public bool HasHeirs
     {
         get
@@ -127,32 +134,33 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
         }
     }
 
-    /// <summary>Tells how long each part of a takeover took: for the event log.</summary>
+    /// <summary>Publishes the duration of each failover phase, for the event log.</summary>
     public Task<string> SayTakeover(string text, CancellationToken cancel) =>
         Tell($"{type}-takeover-{resource}", SafeText.Of(text), cancel);
 
-    /// <summary>What a person should know of this node's server; empty for nothing.</summary>
+    /// <summary>Publishes a warning about this node's server for the administrator. Empty text removes it.</summary>
     public Task<string> Note(string text, CancellationToken cancel) =>
         Tell(_note, text.Length == 0 ? null : SafeText.Of(text), cancel);
 
-    /// <summary>Tells something of this agent's own; null takes it back.</summary>
+    /// <summary>Sets an agent-specific attribute of this node, or removes it if the value is null.</summary>
     public Task<string> Say(string word, string? value, CancellationToken cancel) =>
         Tell($"{type}-{word}-{resource}", value, cancel);
 
-    /// <summary>What a node tells so; null for nothing.</summary>
+    /// <summary>Returns a node's agent-specific attribute, or null if it is not set.</summary>
     public string? Said(string node, string word) => facts.Attribute(node, $"{type}-{word}-{resource}");
 
-    /// <summary>The cluster option by which a person accepts a loss.</summary>
+    /// <summary>The name of the cluster option with which an administrator accepts possible data loss.</summary>
     public string AcceptanceName => $"{type}-accept-loss";
 
-    /// <summary>Serial of the record for which a person accepted a loss.</summary>
+    /// <summary>The serial of the sync record for which an administrator has accepted data loss; 0 for none.</summary>
     public long AcceptedLoss => long.TryParse(
         facts.Option(AcceptanceName), NumberStyles.None, CultureInfo.InvariantCulture, out var serial)
             ? serial : 0;
 
     private IEnumerable<string> Others => facts.Nodes.Where(node => node != facts.Self);
 
-    // What is said already costs nothing; what the cluster has forgotten, as it does when a node leaves, is said again.
+    // Skips the commit if the value is unchanged. An attribute that the cluster has cleared, as it does when a node
+    // leaves, is published again.
     private async Task<string> Tell(string name, string? value, CancellationToken cancel)
     {
         if (facts.Attribute(facts.Self, name) == value && (!_told.TryGetValue(name, out var told) || told == value))

@@ -2,55 +2,59 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Database;
 
-/// <summary>What a node says of its data when it is asked, after the primary was stopped or fenced.</summary>
-/// <param name="Node">The node.</param>
-/// <param name="SystemId">The data's identity; 0 where there is none.</param>
-/// <param name="Position">How far its log reaches.</param>
-/// <param name="IsAtRest">It is no primary: it was shut down, or follows.</param>
+/// <summary>A node's answer to a promotion poll, which takes place after the primary has stopped or was
+/// fenced.</summary>
+/// <param name="SystemId">The identifier of the node's database; 0 if it has none.</param>
+/// <param name="Position">The node's replication position.</param>
+/// <param name="IsAtRest">True if the node's server is not a running primary: it is shut down or is a standby.</param>
 public sealed record DataReport(string Node, ulong SystemId, WalPosition Position, bool IsAtRest);
 
-/// <summary>What a node about to be promoted knows.</summary>
-/// <param name="Self">It.</param>
-/// <param name="Record">What is committed; null before the first promotion.</param>
-/// <param name="Own">Its own data.</param>
-/// <param name="Reports">What others said since the primary is gone.</param>
-/// <param name="Members">Nodes that are members now, it among them.</param>
-/// <param name="MaxLoss">Bytes that may be lost where commits do not wait for standbys; null for none.</param>
-/// <param name="AcceptedSerial">Serial of the record for which a person accepted a loss; 0 for none.</param>
+/// <summary>The input of a promotion decision.</summary>
+/// <param name="Self">The candidate's node name.</param>
+/// <param name="Record">The committed sync record; null before the first promotion.</param>
+/// <param name="Own">The candidate's own position.</param>
+/// <param name="Reports">The positions that other nodes have reported since the primary was lost.</param>
+/// <param name="Members">The current members, including the candidate.</param>
+/// <param name="MaxLoss">The number of bytes that may be lost under asynchronous replication; null if no loss is
+/// allowed.</param>
+/// <param name="AcceptedSerial">The serial of the sync record for which an administrator has accepted data loss; 0 for
+/// none.</param>
 public sealed record PromotionView(
     string Self, SyncRecord? Record, DataReport Own, ValueList<DataReport> Reports, ValueList<string> Members,
     ulong? MaxLoss, long AcceptedSerial)
 {
-    /// <summary>The cluster option by which a person accepts a loss.</summary>
+    /// <summary>The name of the cluster option with which an administrator accepts possible data loss.</summary>
     public string AcceptanceName { get; init; } = PromotionChecks.AcceptanceName;
 }
 
-/// <summary>Whether a node may be promoted: a closed family.</summary>
+/// <summary>The decision on whether a node may be promoted.</summary>
 public abstract record PromotionAnswer
 {
     private PromotionAnswer()
     {
     }
 
-    /// <summary>It may.</summary>
-    /// <param name="Reason">Why nothing acknowledged is lost, or how much may be.</param>
+    /// <summary>The node may be promoted.</summary>
+    /// <param name="Reason">Why no acknowledged transaction is lost, or how much may be.</param>
     public sealed record Yes(string Reason) : PromotionAnswer;
 
-    /// <summary>It may once it has what <paramref name="Node"/> has.</summary>
+    /// <summary>The node may be promoted once it has caught up with <paramref name="Node"/>.</summary>
     public sealed record After(string Node, WalPosition Position) : PromotionAnswer;
 
-    /// <summary>It may not as far as is known; others have not answered yet.</summary>
+    /// <summary>The node may not be promoted, based on the answers received so far. <paramref name="Next"/> is advice
+    /// for the administrator.</summary>
     public sealed record No(string Reason, string Next) : PromotionAnswer;
 }
 
-/// <summary>Decides about promotions: pure. A standby is promoted when it surely has every acknowledged transaction: of
-/// the voters enough have answered that one of them has each of them, and it has what the best of these has.</summary>
+/// <summary>Pure logic that decides whether a standby may be promoted without losing acknowledged transactions. Enough
+/// of the synchronous standbys (voters) must have reported their position that one of them is certain to have every
+/// such transaction, and the candidate must have caught up with the most advanced of them.</summary>
 public static class PromotionChecks
 {
-    /// <summary>That option of ha:postgresql.</summary>
+    /// <summary>The cluster option that accepts data loss for <c>ha:postgresql</c>.</summary>
     public const string AcceptanceName = "postgresql-accept-loss";
 
-    /// <summary>The answer.</summary>
+    /// <summary>Decides whether the candidate may be promoted.</summary>
     public static PromotionAnswer May(PromotionView view)
     {
         if (view.Record is not { } record)
@@ -137,7 +141,8 @@ public static class PromotionChecks
                 $"bring back {record.Primary}; or raise max_loss");
     }
 
-    // Nobody was ever promoted here: whoever has the most, and all must have been seen.
+    // Handles the first promotion. Every member must have answered, and the candidate must have caught up with the most
+    // advanced one.
     private static PromotionAnswer First(PromotionView view)
     {
         var strangers = view.Reports

@@ -2,52 +2,55 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Database;
 
-/// <summary>What a node says of itself when it gives itself a score.</summary>
-/// <param name="Self">It.</param>
-/// <param name="State">What its server is doing.</param>
-/// <param name="Record">What is committed; null before the first promotion.</param>
-/// <param name="Own">How far its log reaches.</param>
-/// <param name="Known">How far those of others reach, as they said last, without its own.</param>
+/// <summary>The input for computing a node's promotion score.</summary>
+/// <param name="Self">This node's name.</param>
+/// <param name="State">The state of its server.</param>
+/// <param name="Record">The committed sync record; null before the first promotion.</param>
+/// <param name="Own">Its replication position.</param>
+/// <param name="Known">The last reported positions of the other nodes, by node name.</param>
 public sealed record ScoreView(
     string Self, ServerState State, SyncRecord? Record, WalPosition Own, ValueMap<string> Known);
 
-/// <summary>What a server is doing.</summary>
+/// <summary>The state of a database server, as used for its promotion score.</summary>
 public enum ServerState
 {
-    /// <summary>It does not run.</summary>
+    /// <summary>The server is not running.</summary>
     Stopped,
 
-    /// <summary>It is on its way to follow the primary: waits for one, is rewound, is cloned, or recovers.</summary>
+    /// <summary>The server is not yet a standby: it is waiting for a primary, being rewound or cloned, or
+    /// recovering.</summary>
     Joining,
 
-    /// <summary>It follows, or waits for a primary to follow.</summary>
+    /// <summary>The server is a standby, either replicating or waiting for a primary.</summary>
     Standby,
 
-    /// <summary>It accepts writes.</summary>
+    /// <summary>The server accepts writes.</summary>
     Primary,
 
-    /// <summary>Its process is there, and does not answer.</summary>
+    /// <summary>The server process exists but does not respond.</summary>
     Silent,
 }
 
-/// <summary>Scores for the policy engine, which promotes the node with the highest: pure. The score only orders;
-/// whether a node may be promoted is decided when it is.</summary>
+/// <summary>Computes promotion scores for the scheduler, which promotes the node with the highest score. The score only
+/// ranks the candidates; whether a promotion is safe is checked during the promote action.</summary>
 public static class PromotionScoreMachine
 {
-    /// <summary>Score of the primary.</summary>
+    /// <summary>The score of the current primary.</summary>
     public const int Primary = 1000;
 
-    /// <summary>Score of the node that was the last primary, and runs.</summary>
+    /// <summary>The score of a running standby that was the most recent primary.</summary>
     public const int LastPrimary = 900;
 
-    /// <summary>Score of a node whose primary ended, while others can take its place: it is not promoted as long as it
-    /// says this. Saying nothing would not do: a program that was begun a moment ago says nothing, either.</summary>
+    /// <summary>The score of a node whose primary has exited while standbys can replace it. It prevents the node's
+    /// promotion. Removing the score would not be enough, because a daemon that has just started has no score
+    /// either.</summary>
     public const int Unfit = -1;
 
-    /// <summary>Score of the best of the standbys that count.</summary>
+    /// <summary>The score of the most advanced synchronous standby. The others get one point less for each standby
+    /// ahead of them.</summary>
     public const int Voter = 500;
 
-    /// <summary>The score; null for none: it must not be promoted.</summary>
+    /// <summary>Returns a node's promotion score, or null if it must not be promoted.</summary>
     public static int? Of(ScoreView view) => view.State switch
     {
         ServerState.Primary => Primary,
@@ -57,7 +60,8 @@ public static class PromotionScoreMachine
         _ => null,
     };
 
-    /// <summary>This member is promoted next: it has the highest score, and of equal ones the first name.</summary>
+    /// <summary>True if this member will be promoted next: it has the highest score, with ties going to the name that
+    /// sorts first.</summary>
     public static bool IsNext(string self, ValueList<string> members, Func<string, int?> scoreOf)
     {
         var own = scoreOf(self) ?? 0;
@@ -65,7 +69,8 @@ public static class PromotionScoreMachine
             && (other < own || (other == own && string.CompareOrdinal(self, node) <= 0)));
     }
 
-    // How many are better: who has more, or as much and an earlier name.
+    // Counts the nodes that rank higher: those with a later position, or with the same position and a name that sorts
+    // first.
     private static int Ahead(ScoreView view) => view.Known.Count(other =>
         WalPosition.TryParse(other.Value, out var position)
         && (position > view.Own || (position == view.Own && string.CompareOrdinal(other.Key, view.Self) < 0))

@@ -1,67 +1,72 @@
 namespace Ha.Resources.Database;
 
-/// <summary>A server that may take its primary's place.</summary>
+/// <summary>A database server that may be promoted, as <see cref="PromotionTalk"/> uses it.</summary>
 internal interface ICandidate
 {
-    /// <summary>What its resource's instances tell each other.</summary>
+    /// <summary>The resource's node attributes and sync record.</summary>
     InstanceFacts Facts { get; }
 
-    /// <summary>The clock.</summary>
     TimeProvider Time { get; }
 
-    /// <summary>Where it tells what it does.</summary>
     Action<string> Log { get; }
 
-    /// <summary>It keeps away from its primary for a promotion.</summary>
+    /// <summary>True while the server must stay disconnected from the old primary because of a promotion
+    /// poll.</summary>
     bool IsPromised { get; }
 
-    /// <summary>Bytes that may be lost where commits wait for nobody; null for none.</summary>
+    /// <summary>The number of bytes that may be lost under asynchronous replication; null if no loss is
+    /// allowed.</summary>
     ulong? MaxLoss { get; }
 
-    /// <summary>Its process is there.</summary>
+    /// <summary>True if the server process exists.</summary>
     bool IsThere { get; }
 
-    /// <summary>Why it said nothing the last time.</summary>
+    /// <summary>The reason why the most recent failed request to the server failed.</summary>
     string Refusal { get; }
 
-    /// <summary>How far its data reaches; null where that cannot be said now.</summary>
+    /// <summary>Returns the server's replication position, or null if it cannot be determined at the moment.</summary>
     Task<DataReport?> Report(CancellationToken cancel);
 
-    /// <summary>Lets go of its primary, and is ready for those who will follow it. False where it still
-    /// receives.</summary>
+    /// <summary>Disconnects the server from its primary and prepares it for replicas of its own. Returns false if it
+    /// may still be receiving.</summary>
     Task<bool> LetGo(CancellationToken cancel);
 
-    /// <summary>Whether it may be promoted, by what is known.</summary>
+    /// <summary>Decides whether the server may be promoted, based on the answers received so far.</summary>
     PromotionAnswer May(PromotionView view) => PromotionChecks.May(view);
 
-    /// <summary>Gets what another node has more. Empty, or why it could not.</summary>
+    /// <summary>Catches up with a more advanced node. Returns an error message, or empty on success.</summary>
     Task<string> Fetch(PromotionAnswer.After after, CancellationToken cancel);
 }
 
-/// <summary>Asks everybody how far they are, and says when a server may be promoted.</summary>
+/// <summary>Runs the promotion poll: asks all nodes to detach from the old primary and report their replication
+/// positions, and determines when the local server may be promoted safely.</summary>
 internal sealed class PromotionTalk(ICandidate server)
 {
-    // Together well within the time for which those who answer keep away from the old primary.
+    // This timeout and s_preparedFor together must stay well below the time for which answering nodes stay detached
+    // from the old primary (StandbyPromise).
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
 
-    // One that was started a moment ago is on its way.
+    // The retry delay while a newly started server does not accept connections yet.
     private static readonly TimeSpan s_startingDelay = TimeSpan.FromMilliseconds(10);
 
-    // Younger than the time for which those who answered keep away from the old primary, by far.
+    // The maximum age at which an early poll is reused. It must be far below the time for which answering nodes stay
+    // detached from the old primary.
     private static readonly TimeSpan s_preparedFor = TimeSpan.FromSeconds(10);
 
     private long _questions;
     private (string Question, long At)? _prepared;
     private bool _hasFailed;
 
-    /// <summary>The others answer this node: it stays the one to be promoted, also where another has a little more. It
-    /// fetches that, and a change of mind would take longer.</summary>
+    /// <summary>True while this node has an early promotion poll open. Its score is then frozen so that it remains the
+    /// candidate even if another node is slightly ahead, because fetching the difference is faster than changing the
+    /// candidate.</summary>
     public bool IsSettled => _prepared is not null && !_hasFailed;
 
-    /// <summary>Asks the others how far they are as soon as the primary's host left the cluster or its server ended,
-    /// beside the fencing and the planning: the answers are there when the promotion is asked for. Whoever answers lets
-    /// go of the primary, and its clients wait: so not where this program alone is gone there, which comes back.
-    /// </summary>
+    /// <summary>Starts the promotion poll early, as soon as the primary's host has left the cluster or its server has
+    /// exited. The poll then overlaps with fencing and scheduling, and the answers are ready when the promote action
+    /// arrives.</summary>
+    /// <remarks>Answering nodes detach from the primary, which blocks its clients' commits. So no poll starts if only
+    /// the daemon on the primary's host is down, since that daemon will restart.</remarks>
     public async Task Prepare(CancellationToken cancel)
     {
         var (facts, cluster) = (server.Facts, server.Facts.Cluster);
@@ -72,7 +77,8 @@ internal sealed class PromotionTalk(ICandidate server)
             && PromotionScoreMachine.IsNext(cluster.Self, cluster.Members, facts.ScoreOf);
         if (!isLost)
         {
-            // Also one of a promotion that was undone: whoever comes back later would answer it, and follow nobody.
+            // Withdraw any poll, including one left by an aborted promotion. A node that returned later would answer it
+            // and then stay detached.
             (_prepared, _hasFailed) = (null, false);
             await facts.Ask(null, cancel).ConfigureAwait(false);
             return;
@@ -88,7 +94,8 @@ internal sealed class PromotionTalk(ICandidate server)
         }
     }
 
-    /// <summary>How far this server is, once it may be promoted; null, with the reason, where it may not.</summary>
+    /// <summary>Waits until the server may be promoted and returns its position. Returns null and the reason if it may
+    /// not be promoted.</summary>
     public async Task<(DataReport? Own, string Error)> Allowed(CancellationToken cancel)
     {
         var answer = await Choose(cancel).ConfigureAwait(false);
@@ -96,10 +103,10 @@ internal sealed class PromotionTalk(ICandidate server)
         return answer;
     }
 
-    /// <summary>The server was promoted.</summary>
+    /// <summary>Records that the promotion succeeded.</summary>
     public void Succeeded() => _hasFailed = false;
 
-    // Whoever answers lets go of the old primary first, and so do we.
+    // Every node detaches from the old primary before it answers, so the candidate detaches as well.
     private async Task<string> AskAll(string question, CancellationToken cancel)
     {
         var asking = server.Facts.Ask(question, cancel);
@@ -108,7 +115,8 @@ internal sealed class PromotionTalk(ICandidate server)
         return isFree ? refused : "the server does not let go of its primary";
     }
 
-    // Its demotion takes back the word that its server ended: who has asked already need not ask anew for that.
+    // Demoting the failed primary can clear its Unfit score. An open poll stays valid in that case, so that it need not
+    // be repeated.
     private bool HasEnded(string primary) => server.Facts.ScoreOf(primary) is { } score
         ? score == PromotionScoreMachine.Unfit
         : _prepared is not null && server.Facts.PrimaryAt(primary) is null;

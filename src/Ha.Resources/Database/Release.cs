@@ -1,6 +1,6 @@
 namespace Ha.Resources.Database;
 
-/// <summary>The end of a turn: whoever waits is next.</summary>
+/// <summary>Releases a semaphore when disposed.</summary>
 internal sealed class Release(SemaphoreSlim turn) : IDisposable
 {
     /// <inheritdoc/>

@@ -6,26 +6,26 @@ using Ha.Resources.Linux.Processes;
 
 namespace Ha.Resources.Database;
 
-/// <summary>The account that a server runs as. Whatever is in its folders is its own choice, links among it: so files
-/// there are read and written, and programs run, with this account's rights and never with root's.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="UserId">Its number.</param>
-/// <param name="GroupId">Its first group's.</param>
-/// <param name="Home">Its home folder.</param>
+/// <summary>The Unix account that a database server runs as. The account controls the contents of its directories,
+/// including symlinks, so files there are accessed and programs are run with its privileges, never as root.</summary>
+/// <param name="GroupId">The ID of its primary group.</param>
+/// <param name="Home">Its home directory.</param>
 internal sealed partial record ServerAccount(string Name, uint UserId, uint GroupId, string Home)
 {
     private const uint Unchanged = uint.MaxValue;
     private const int MostGroups = 1024;
 
-    // The kernel's own calls change one thread; libc's would change all of them.
+    // The numbers of setresuid, setresgid and setgroups. The raw system calls affect only the calling thread, whereas
+    // the libc wrappers change all threads.
     private static readonly (long SetUserIds, long SetGroupIds, long SetGroups) s_calls =
         RuntimeInformation.ProcessArchitecture == Architecture.X64 ? (117, 119, 116) : (147, 149, 159);
 
-    // Programs run with these settings alone. They are read by the account's own shell: root's programs never see them.
+    // Reads environment variables from standard input and then execs the program. The shell already runs as the
+    // account, so no root process has these variables in its environment.
     private const string Script = "while IFS= read -r line; do export \"$line\"; done; exec \"$@\"";
 
-    /// <summary>Finds it. Null, with the reason, where it is not there or is root: PostgreSQL does not run as
-    /// root.</summary>
+    /// <summary>Looks up an account in /etc/passwd. Returns null and an error message if it does not exist or is root,
+    /// since PostgreSQL does not run as root.</summary>
     public static (ServerAccount? Account, string Error) Find(string name)
     {
         var fields = File.ReadLines("/etc/passwd").Select(line => line.Split(':')).FirstOrDefault(line =>
@@ -39,8 +39,9 @@ internal sealed partial record ServerAccount(string Name, uint UserId, uint Grou
                 : (new ServerAccount(name, user, group, fields is [_, _, _, _, _, ['/', ..] home, ..] ? home : "/"), "");
     }
 
-    /// <summary>Does something with files as this account, on this thread. It must not wait for anything else, nor
-    /// begin a thread, which would have this account's rights for good.</summary>
+    /// <summary>Runs file operations on the current thread with this account's privileges. The action must not wait for
+    /// other work, and must not start a thread, because that thread would keep the account's privileges
+    /// permanently.</summary>
     public T Files<T>(Func<T> act)
     {
         if (EffectiveUser() != 0)
@@ -56,30 +57,27 @@ internal sealed partial record ServerAccount(string Name, uint UserId, uint Grou
         }
         finally
         {
-            // Its rights first: with them the rest may be changed back.
+            // Restore the root user ID first, because restoring the groups requires it.
             _ = Call(s_calls.SetUserIds, Unchanged, 0, Unchanged);
             Become(groups, 0, 0);
         }
     }
 
-    /// <summary>The same for what has no result.</summary>
+    /// <summary>Runs file operations without a result on the current thread with this account's privileges.</summary>
     public void Files(Action act) => Files(() =>
     {
         act();
         return true;
     });
 
-    /// <summary>The same on a thread of its own, for what takes long. A server that knows its local clients by their
-    /// account lets it in.</summary>
+    /// <summary>Runs a slow action on a dedicated thread with this account's privileges. A Unix socket opened in the
+    /// action passes the server's peer authentication.</summary>
     public Task<T> As<T>(Func<T> act) => Task.Factory.StartNew(
         () => Files(act), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     /// <summary>Runs a program as this account.</summary>
-    /// <param name="path">The program.</param>
-    /// <param name="arguments">Everybody on this host can read them.</param>
-    /// <param name="environment">Only this account and root can read it.</param>
-    /// <param name="timeout">How long it may take.</param>
-    /// <param name="cancel">Ends it.</param>
+    /// <param name="arguments">The arguments, which every user on the host can read.</param>
+    /// <param name="environment">The environment variables, which only this account and root can read.</param>
     public Task<ChildEnd> Run(
         string path, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> environment, TimeSpan timeout,
         CancellationToken cancel)
@@ -107,9 +105,9 @@ internal sealed partial record ServerAccount(string Name, uint UserId, uint Grou
                 own, lines.ToString(), timeout, cancel);
     }
 
-    /// <summary>Makes a folder that is this account's alone, where there is none. Root does it only below folders in
-    /// which nobody else can put a link.</summary>
-    /// <exception cref="IOException">It cannot be made.</exception>
+    /// <summary>Creates a directory owned by this account if it does not exist. If the account cannot create it, root
+    /// does, but only under a path in which no other user can plant a symlink.</summary>
+    /// <exception cref="IOException">The directory cannot be created.</exception>
     public void MakeFolder(string path, UnixFileMode mode)
     {
         try
@@ -118,7 +116,8 @@ internal sealed partial record ServerAccount(string Name, uint UserId, uint Grou
         }
         catch (UnauthorizedAccessException)
         {
-            // Asked here and not in a filter, which runs while this thread still has the account's rights.
+            // Checked here rather than in an exception filter, because a filter would run while the thread still has
+            // the account's privileges.
             if (EffectiveUser() != 0 || !FileStatus.IsRootsAlone(Path.GetDirectoryName(path)!))
             {
                 throw new IOException(
@@ -133,7 +132,8 @@ internal sealed partial record ServerAccount(string Name, uint UserId, uint Grou
         }
     }
 
-    /// <summary>A file or folder is this account's; null where nobody can say.</summary>
+    /// <summary>Returns whether this account owns the file or directory, or null if that cannot be
+    /// determined.</summary>
     public bool? Owns(string path) => FileStatus.Of(path)?.Owner is { } owner ? owner == UserId : null;
 
     private static void Become(uint[] groups, uint group, uint user)
@@ -171,7 +171,7 @@ internal sealed partial record ServerAccount(string Name, uint UserId, uint Grou
     [LibraryImport("libc", EntryPoint = "syscall", SetLastError = true)]
     private static partial long Call(long number, long first, long second, long third);
 
-    // Of a link it changes the link, and not what it points to.
+    // lchown changes a symlink itself rather than its target.
     [LibraryImport("libc", EntryPoint = "lchown", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
     private static partial int ChangeOwner(string path, uint user, uint group);
 }

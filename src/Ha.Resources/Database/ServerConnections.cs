@@ -5,7 +5,7 @@ using Ha.Resources.Linux.Rtnetlink;
 
 namespace Ha.Resources.Database;
 
-/// <summary>TCP connections that a server has made to another host. Source: sock_diag(7), linux/inet_diag.h.</summary>
+/// <summary>Aborts a server process's outgoing TCP connections. Source: sock_diag(7), linux/inet_diag.h.</summary>
 internal static class ServerConnections
 {
     private const int SocketDiagnosis = 4;
@@ -18,14 +18,15 @@ internal static class ServerConnections
     private const byte Tcp = 6;
     private const uint EstablishedOrConnecting = (1 << 1) | (1 << 2);
 
-    // inet_diag_sockid: ports, addresses, interface, and a cookie that no other socket will ever have.
+    // The size of inet_diag_sockid, which holds the ports, the addresses, the interface and a unique socket cookie.
     private const int IdBytes = 48;
     private const int IdInRequest = 24;
     private const int IdInAnswer = 20;
     private const int InodeInAnswer = 84;
 
-    /// <summary>Ends those of one process to one address and port: who waits on them is told so at once.</summary>
-    /// <returns>How many were ended; none on a kernel without CONFIG_INET_DIAG_DESTROY.</returns>
+    /// <summary>Destroys a process's TCP connections to the given address and port, so that calls blocked on them fail
+    /// immediately.</summary>
+    /// <returns>The number of connections destroyed; 0 on a kernel without CONFIG_INET_DIAG_DESTROY.</returns>
     public static int Cut(int process, IPEndPoint peer)
     {
         var address = peer.Address.GetAddressBytes();

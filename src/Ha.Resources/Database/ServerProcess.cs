@@ -3,37 +3,39 @@ using Ha.Resources.Linux.Processes;
 
 namespace Ha.Resources.Database;
 
-/// <summary>The processes of one server, by whatever name and path it was started, that work in its data folder,
-/// whatever path leads there. A number in a lock file proves nothing, since the kernel uses numbers again.</summary>
-/// <param name="data">The data folder.</param>
-/// <param name="account">Whose it is.</param>
-/// <param name="programs">Names of the server's program; null for PostgreSQL's.</param>
+/// <summary>Finds, watches and signals the processes of one database server. They are identified by their executable
+/// name and by having the data directory as their working directory, whichever paths were used to start them. A PID in
+/// a lock file is not trusted by itself, because PIDs are reused.</summary>
+/// <param name="data">The data directory.</param>
+/// <param name="account">The account that owns the data.</param>
+/// <param name="programs">The possible names of the server executable; null for PostgreSQL's.</param>
 internal sealed class ServerProcess(string data, ServerAccount account, string[]? programs = null) : IDisposable
 {
-    // Some distributions start the first process by its old name, and EnterpriseDB's server has one of its own.
+    // Some distributions start the server under its old name, postmaster, and EnterpriseDB uses its own names.
     private static readonly string[] s_programs = ["postgres", "postmaster", "edb-postgres", "edb-postmaster"];
 
     private readonly string[] _programs = programs ?? s_programs;
 
-    // A server that answers nobody: it works in the data while pg_rewind or a person repairs it.
+    // Arguments of a standalone backend, which accepts no clients. pg_rewind or an administrator runs one to repair the
+    // data.
     private static readonly string[] s_alone = ["--single", "--boot", "--check"];
 
-    // How often a watch looks whether it is still wanted.
+    // How often the thread that waits for a process to exit checks for cancellation.
     private const int WatchMs = 1000;
 
     private int _descriptor = -1;
 
-    /// <summary>Its first process; 0 for none.</summary>
+    /// <summary>The PID of the server's main process; 0 if none has been found.</summary>
     public int Id { get; private set; }
 
-    /// <summary>It is there. Looks at the process that was found before; costs a system call.</summary>
+    /// <summary>True if the previously found main process is still running. This costs one system call.</summary>
     public bool IsAlive()
     {
         if (_descriptor >= 0)
         {
             unsafe
             {
-                // The descriptor becomes readable when the process has ended, also while nobody has reaped it.
+                // A pidfd becomes readable when the process exits, even before the process is reaped.
                 var entry = new NativeProcess.PollEntry { Descriptor = _descriptor, Events = NativeProcess.PollIn };
                 if (NativeProcess.Poll(&entry, 1, 0) == 0)
                 {
@@ -47,8 +49,8 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
         return false;
     }
 
-    /// <summary>Looks for it: by its lock file, and among all processes where there is none, since the file can be gone
-    /// while the server goes on.</summary>
+    /// <summary>Finds the server's main process and returns true if it is running. If the lock file does not identify
+    /// it, all processes are scanned, because the file can be missing while the server runs.</summary>
     public bool Find()
     {
         if (IsAlive())
@@ -67,10 +69,10 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
         return IsAlive();
     }
 
-    /// <summary>Tells once when a process has ended: within a millisecond, since the kernel says so.</summary>
-    /// <param name="id">The process.</param>
-    /// <param name="ended">Told on a thread of its own.</param>
-    /// <param name="cancel">Ends the watching.</param>
+    /// <summary>Invokes a callback once when a process exits. It waits on a pidfd, so the delay is under a
+    /// millisecond.</summary>
+    /// <param name="ended">Called on a dedicated thread.</param>
+    /// <param name="cancel">Stops watching.</param>
     public static void TellEnd(int id, Action ended, CancellationToken cancel) => _ = Task.Factory.StartNew(
         () =>
         {
@@ -98,7 +100,7 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
         },
         CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    /// <summary>Sends a signal to its first process.</summary>
+    /// <summary>Sends a signal to the server's main process.</summary>
     public void Signal(int signal)
     {
         if (IsAlive())
@@ -107,18 +109,19 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
         }
     }
 
-    /// <summary>All its processes that live.</summary>
+    /// <summary>Returns the PIDs of all running processes of this server.</summary>
     public List<int> All() => FileStatus.Of(data) is { } folder ? Numbers().Where(id => IsIn(id, folder)).ToList() : [];
 
-    /// <summary>One was begun, and does not work in its data folder yet: pg_ctl's child becomes a shell, and that the
-    /// server.</summary>
+    /// <summary>True if a server is being launched but has not changed into its data directory yet. At that stage it
+    /// may still be pg_ctl, or the shell that pg_ctl starts.</summary>
     public bool IsBegun() => Numbers().Any(id => TitleOf(id) is var title
         && title.Contains(data, StringComparison.Ordinal) && title.Contains("-D", StringComparison.Ordinal)
         && !IsOurs(id)
         && (title.StartsWith("/bin/sh\0-c\0exec ", StringComparison.Ordinal)
             || Path.GetFileName(title.Split('\0')[0]) is var name && (name == "pg_ctl" || s_programs.Contains(name))));
 
-    /// <summary>Another server that runs on this host and has this folder as a tablespace; null for none.</summary>
+    /// <summary>Returns the PID of another PostgreSQL server on this host that uses the directory as a tablespace, or
+    /// null if there is none.</summary>
     public int? UserOf(string tablespace)
     {
         if (FileStatus.Of(tablespace) is not { } space || FileStatus.Of(data) is not { } own)
@@ -138,7 +141,7 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
             Path.GetFileName(path), NumberStyles.None, CultureInfo.InvariantCulture, out var id) ? id : 0)
         .Where(id => id > 0);
 
-    // As that server sees them: it may run in a container.
+    // Resolves the tablespace links under that process's root directory, because it may run in a container.
     private static List<FileStatus> TablespacesOf(int id)
     {
         try
@@ -155,8 +158,9 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
         }
     }
 
-    // Where there is a lock file, the one that has this number in its container: an orphan of a server that was killed
-    // looks like a first process until it has a title. Where there is none, the one that is nobody's child among them.
+    // Finds the main process. With a lock file, it is the process whose PID inside its own namespace matches the file;
+    // parentage is not used because an orphan of a killed server looks like a main process until it sets its title.
+    // Without a lock file, it is the server process whose parent is not a server process.
     private int? First(int? named)
     {
         var all = All();
@@ -181,12 +185,13 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
         }
     }
 
-    /// <summary>Titles of those of its processes that have a word in it; empty for none.</summary>
+    /// <summary>Returns the titles of the server's child processes that contain the given word, one per line; empty if
+    /// there are none.</summary>
     public string TitlesOf(string word) => string.Join(
         '\n',
         All().Where(id => id != Id).Select(TitleOf).Where(title => title.Contains(word, StringComparison.Ordinal)));
 
-    /// <summary>Sends a signal to those of its processes whose title has a word.</summary>
+    /// <summary>Sends a signal to the server's child processes whose title contains the given word.</summary>
     public void SignalChildren(int signal, string word)
     {
         foreach (var id in All().Where(id => id != Id && TitleOf(id).Contains(word, StringComparison.Ordinal)))
@@ -195,8 +200,8 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
         }
     }
 
-    /// <summary>Wakes the process that replays the log, which may sleep between two looks for a primary. Without a
-    /// line in the server's log, as a reload would leave.</summary>
+    /// <summary>Wakes PostgreSQL's startup process, which may be sleeping between attempts to reach a primary.
+    /// Signaling it directly avoids the log line that a full reload writes.</summary>
     public void WakeStartup()
     {
         const int hangUp = 1;
@@ -212,19 +217,21 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
         }
     }
 
-    /// <summary>A child of its first process has one of these words in its title, or that cannot be known.</summary>
+    /// <summary>True if a child of the main process has one of the words in its title, or if the children cannot be
+    /// listed.</summary>
     public bool HasChild(params string[] words) => Children() is not { } children
         || children.Any(id => words.Any(word => TitleOf(id).Contains(word, StringComparison.Ordinal)));
 
-    /// <summary>Kills what a first process that ended has left behind, and does not wait for it: from then on nothing
-    /// of that server does anything, though the kernel still clears its memory up. Spares a new server.</summary>
+    /// <summary>Sends SIGKILL to the backends left behind by a dead postmaster, without waiting for them. They can do
+    /// nothing after that, even while the kernel is still freeing their memory. Processes of a newly started server are
+    /// not affected.</summary>
     public void KillOrphans() => All()
         .Where(id => TitleOf(id).StartsWith("postgres: ", StringComparison.Ordinal) && !IsServer(ParentOf(id)))
         .ToList()
         .ForEach(id => _ = NativeProcess.SendSignal(id, NativeProcess.Kill));
 
-    /// <summary>Ends all of them at once, and waits until none is left.</summary>
-    /// <returns>False where one did not go: the kernel holds it.</returns>
+    /// <summary>Kills all processes of the server and waits until they are gone.</summary>
+    /// <returns>False if a process is still stuck in the kernel at the time limit.</returns>
     public async Task<bool> KillAll(TimeProvider time, TimeSpan limit)
     {
         for (var began = time.GetTimestamp(); ;)
@@ -246,8 +253,8 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
         }
     }
 
-    /// <summary>Removes lock files that no process of this server holds: after a crash they stand in the way of the
-    /// next start, and their number may be another program's by now.</summary>
+    /// <summary>Removes PostgreSQL lock files that no running server holds. After a crash they can block the next
+    /// start, because their PID may have been reused by another process.</summary>
     public void RemoveStaleLocks(string socketFolder, int port)
     {
         if (All().Count > 0)
@@ -268,7 +275,8 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
         });
     }
 
-    /// <summary>The number in the lock file that is not held by a process of this server; null for none.</summary>
+    /// <summary>Returns the PID in <c>postmaster.pid</c> if it is not a process of this server, otherwise
+    /// null.</summary>
     public int? StaleLock() => LockedBy() is { } id && !IsOurs(id) ? id : null;
 
     /// <inheritdoc/>
@@ -284,10 +292,10 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
 
     private int? LockedBy() => Holder(Path.Combine(data, "postmaster.pid"));
 
-    /// <summary>The process that a lock file names; null for none.</summary>
+    /// <summary>Returns the PID in a lock file, or null if there is none.</summary>
     public int? Holder(string path) => account.Files(() => Number(path));
 
-    /// <summary>Name of a process's program; empty where it is gone.</summary>
+    /// <summary>Returns a process's command name, or empty if the process no longer exists.</summary>
     public static string NameOf(int id)
     {
         try
@@ -300,7 +308,7 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
         }
     }
 
-    // Null where the kernel does not tell.
+    // Returns null if the kernel does not provide the list of children.
     private List<int>? Children()
     {
         try
@@ -337,10 +345,11 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
         FileStatus.Of(string.Create(CultureInfo.InvariantCulture, $"/proc/{id}/cwd")) is { } work && work.IsSameAs(folder)
         && _programs.Contains(ProgramOf(id));
 
-    /// <summary>A process that lives and is some PostgreSQL server's.</summary>
+    /// <summary>True if the process is alive and belongs to any PostgreSQL server.</summary>
     public static bool IsServer(int id) => s_programs.Contains(ProgramOf(id));
 
-    // Of one that is on its way out only the short name is left; it holds its memory and files until it is a zombie.
+    // An exiting process has no exe link anymore, so its comm name is used. It still counts as running, because it
+    // holds its memory and files until it becomes a zombie.
     private static string ProgramOf(int id)
     {
         try
@@ -353,7 +362,7 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // It has no program any more.
+            // The exe link is gone. Fall back to the comm name.
         }
 
         return File.Exists($"/proc/{id}/stat") && !IsZombie(id) ? NameOf(id) : "";
@@ -371,7 +380,8 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
         }
     }
 
-    // 0 for one that is gone. The name before it may have blanks and brackets.
+    // Returns 0 if the process no longer exists. Parsing starts after the last parenthesis, because the command name
+    // can contain spaces and parentheses.
     private static int ParentOf(int id)
     {
         try
@@ -385,7 +395,7 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
         }
     }
 
-    /// <summary>A process's command line; empty where it is gone.</summary>
+    /// <summary>Returns a process's command line, or empty if the process no longer exists.</summary>
     public static string TitleOf(int id)
     {
         try

@@ -1,14 +1,14 @@
 namespace Ha.Resources.Database;
 
-/// <summary>What the policy engine wants of a server.</summary>
+/// <summary>The role that the scheduler has requested for a database server.</summary>
 internal enum ServerRole
 {
-    /// <summary>It shall not run.</summary>
+    /// <summary>The server should not run.</summary>
     Stopped,
 
-    /// <summary>It shall follow.</summary>
+    /// <summary>The server should replicate from the primary.</summary>
     Standby,
 
-    /// <summary>It shall accept writes.</summary>
+    /// <summary>The server should accept writes.</summary>
     Primary,
 }

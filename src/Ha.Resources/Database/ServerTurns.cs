@@ -2,8 +2,8 @@ using Ha.Resources.Agents;
 
 namespace Ha.Resources.Database;
 
-/// <summary>Who works on a server: one at a time. Between the orders of the policy engine somebody looks after it,
-/// round after round, and gives way to an order that interrupts.</summary>
+/// <summary>Serializes all work on one database server. Between the scheduler's actions it runs the background
+/// reconcile loop, whose current pass an action can cancel.</summary>
 internal sealed class ServerTurns : IDisposable
 {
     private static readonly TimeSpan s_restAfterTrouble = TimeSpan.FromMilliseconds(200);
@@ -12,17 +12,18 @@ internal sealed class ServerTurns : IDisposable
     private readonly CancellationTokenSource _end = new();
     private CancellationTokenSource _round = new();
 
-    /// <summary>Nobody looks after the server any more.</summary>
+    /// <summary>A token that is canceled when this object is disposed and the reconcile loop ends.</summary>
     public CancellationToken End => _end.Token;
 
-    /// <summary>Waits for the turn, which is over when the result is disposed.</summary>
+    /// <summary>Waits for the lock. Dispose the result to release it.</summary>
     public async Task<IDisposable> Take(CancellationToken cancel)
     {
         await _gate.WaitAsync(cancel).ConfigureAwait(false);
         return new Release(_gate);
     }
 
-    /// <summary>The same at once: the round that is under way ends. It may be a copy that takes hours.</summary>
+    /// <summary>Cancels the current reconcile pass, which may be a data copy that takes hours, and then acquires the
+    /// lock.</summary>
     public async Task<IDisposable> Interrupt()
     {
         await _round.CancelAsync().ConfigureAwait(false);
@@ -31,13 +32,11 @@ internal sealed class ServerTurns : IDisposable
         return new Release(_gate);
     }
 
-    /// <summary>Looks after the server until the end.</summary>
-    /// <param name="cluster">A change there is a reason for the next round.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="round">One round.</param>
-    /// <param name="rest">How long to rest after it at most.</param>
-    /// <param name="isExpected">What may go wrong with a server.</param>
-    /// <param name="log">Where that is told.</param>
+    /// <summary>Runs the reconcile loop until disposal.</summary>
+    /// <param name="cluster">Any change of the cluster state triggers the next pass.</param>
+    /// <param name="round">Runs one reconcile pass.</param>
+    /// <param name="rest">Returns the maximum delay until the next pass.</param>
+    /// <param name="isExpected">Selects the exceptions that are logged without ending the loop.</param>
     public async Task Watch(
         IClusterFacts cluster, TimeProvider time, Func<CancellationToken, Task> round, Func<TimeSpan> rest,
         Func<Exception, bool> isExpected, Action<string> log)

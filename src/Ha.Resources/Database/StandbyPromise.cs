@@ -1,21 +1,21 @@
 namespace Ha.Resources.Database;
 
-/// <summary>A standby's word to keep away from a primary that somebody else wants to replace: nothing that it says it
-/// has grows behind the asker's back, and a primary that lives on unseen gets no acknowledgement from it. It is over
-/// when its time is, or once somebody else was promoted, whoever is primary after that.</summary>
-/// <param name="time">The clock.</param>
+/// <summary>A standby's promise to stay disconnected from a primary that a promotion candidate is replacing. It ensures
+/// that the position the standby reported does not advance, and that an old primary that is still running gets no
+/// acknowledgments from it. The promise ends when it expires or when the primary changes, and does not revive if the
+/// same primary returns.</summary>
 internal sealed class StandbyPromise(TimeProvider time)
 {
-    /// <summary>How long it holds at most.</summary>
+    /// <summary>The time after which a promise expires.</summary>
     public static readonly TimeSpan Length = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
     private (string? Primary, long At)? _given;
 
-    /// <summary>How often one was given.</summary>
+    /// <summary>The number of promises given so far.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Gives one, to keep away from the present primary.</summary>
+    /// <summary>Starts or renews the promise to stay disconnected from the given primary.</summary>
     public void Give(string? primary)
     {
         lock (_gate)
@@ -24,8 +24,9 @@ internal sealed class StandbyPromise(TimeProvider time)
         }
     }
 
-    /// <summary>Does the last one hold? To be asked whenever the primary may have changed.</summary>
-    /// <param name="primary">Who is primary now.</param>
+    /// <summary>True if the latest promise is still in effect. Call this whenever the primary may have changed, so that
+    /// the promise ends.</summary>
+    /// <param name="primary">The current primary.</param>
     public bool Holds(string? primary)
     {
         lock (_gate)

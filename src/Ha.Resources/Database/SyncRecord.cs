@@ -3,28 +3,28 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Database;
 
-/// <summary>What the cluster knows for sure of where acknowledged transactions are, kept in its log: every one is on
-/// the primary, and on at least <paramref name="Needed"/> of the voters. The record is written before the primary's own
-/// list of synchronous standbys begins to promise less, and after it has come to promise more.</summary>
-/// <param name="Serial">Grows with each record.</param>
-/// <param name="SystemId">The data's identity, as initdb made it.</param>
-/// <param name="Primary">The last node that was, or was about to be, promoted: it has every acknowledged
+/// <summary>The committed record of which nodes hold a database's acknowledged transactions: each one is on the primary
+/// and on at least <paramref name="Needed"/> of the voters. It is stored in the cluster log, and is updated before the
+/// primary weakens its synchronous replication settings and after it strengthens them.</summary>
+/// <param name="Serial">A number that increases with each record.</param>
+/// <param name="SystemId">The database's identifier; for PostgreSQL, the system identifier from initdb.</param>
+/// <param name="Primary">The node that was most recently promoted or is about to be. It has every acknowledged
 /// transaction.</param>
-/// <param name="Voters">Standbys that count, sorted. The primary may be among them for a while after its
-/// promotion.</param>
-/// <param name="Needed">How many of them have each transaction before a client hears of it; 0 while there is no such
-/// promise.</param>
-/// <param name="Reached">How far the primary's log was known to reach, for the bound on loss without such a
-/// promise.</param>
+/// <param name="Voters">The sorted names of the standbys whose acknowledgments count. The primary may be listed for a
+/// while after its promotion.</param>
+/// <param name="Needed">The number of voters that have a transaction before it is acknowledged; 0 for asynchronous
+/// replication.</param>
+/// <param name="Reached">A position that the primary's log is known to have reached, used to bound the loss under
+/// asynchronous replication.</param>
 public sealed record SyncRecord(
     long Serial, ulong SystemId, string Primary, ValueList<string> Voters, int Needed, WalPosition Reached)
 {
-    /// <summary>The record on one line: "7 7301234567890 n1 1 3:0/5000148 n2,n3".</summary>
+    /// <summary>The record as one line, such as "7 7301234567890 n1 1 3:0/5000148 n2,n3".</summary>
     public string Text => string.Create(
         CultureInfo.InvariantCulture,
         $"{Serial} {SystemId} {Primary} {Needed} {Reached} {(Voters.IsEmpty ? "-" : string.Join(',', Voters))}");
 
-    /// <summary>Reads the line. False for anything else.</summary>
+    /// <summary>Parses the format of <see cref="Text"/>. Returns false if the text is invalid.</summary>
     public static bool TryParse(string? text, out SyncRecord? record)
     {
         record = null;
@@ -42,7 +42,7 @@ public sealed record SyncRecord(
         return true;
     }
 
-    /// <summary>Names in order, each once.</summary>
+    /// <summary>Returns the names sorted and without duplicates.</summary>
     public static ValueList<string> Sorted(IEnumerable<string> names) =>
         names.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).ToValueList();
 }

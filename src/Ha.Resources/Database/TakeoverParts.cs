@@ -2,34 +2,35 @@ using System.Globalization;
 
 namespace Ha.Resources.Database;
 
-/// <summary>How long each part of a promotion took, until a client's first commit: told once to the cluster, whose
-/// event log shows it.</summary>
-/// <param name="facts">Where it is told.</param>
-/// <param name="time">The clock.</param>
-/// <param name="log">Where it is told when the server goes away meanwhile.</param>
-/// <param name="completed">Grows with each commit; null where the server does not say.</param>
+/// <summary>Measures each phase of a promotion, up to the first client commit, and publishes the timings for the event
+/// log.</summary>
+/// <param name="log">Receives the timings instead if the server fails before the first commit.</param>
+/// <param name="completed">Returns a counter that increases with each commit, or null if the server does not
+/// respond.</param>
 internal sealed class TakeoverParts(
     InstanceFacts facts, TimeProvider time, Action<string> log, Func<Task<long?>> completed)
 {
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(5);
 
-    // A database that nobody uses has no first commit.
+    // How long to wait for the first commit. An idle database never has one.
     private static readonly TimeSpan s_commitTimeout = TimeSpan.FromSeconds(10);
 
     private long _began;
     private long _chosen;
     private long _committed;
 
-    /// <summary>The promotion was asked for.</summary>
+    /// <summary>Marks the start of the promote action.</summary>
     public void Begin() => _began = time.GetTimestamp();
 
-    /// <summary>It is clear that this server has every transaction.</summary>
+    /// <summary>Marks the point at which the server is known to have every acknowledged transaction.</summary>
     public void Chosen() => _chosen = time.GetTimestamp();
 
-    /// <summary>The record is committed, and the list in force.</summary>
+    /// <summary>Marks the point at which the sync record is committed and synchronous replication is
+    /// configured.</summary>
     public void Committed() => _committed = time.GetTimestamp();
 
-    /// <summary>The server accepts writes. The first commit is waited for beside us.</summary>
+    /// <summary>Marks the point at which the server accepts writes, and starts waiting in the background for the first
+    /// commit.</summary>
     public void Promoted() => _ = Tell(time.GetTimestamp());
 
     private async Task Tell(long promoted)

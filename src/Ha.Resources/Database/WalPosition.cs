@@ -2,24 +2,23 @@ using System.Globalization;
 
 namespace Ha.Resources.Database;
 
-/// <summary>How far a server's log reaches: of two, the one on the later timeline has more, then the one that is
-/// longer.</summary>
-/// <param name="Timeline">Counts promotions, from 1.</param>
-/// <param name="Lsn">Byte in the log.</param>
+/// <summary>A position in a database's replication log, ordered by timeline and then by LSN.</summary>
+/// <param name="Timeline">The timeline, which starts at 1 and increases with each promotion.</param>
+/// <param name="Lsn">The byte offset in the log; for MariaDB and MySQL, the transaction number.</param>
 public readonly record struct WalPosition(int Timeline, ulong Lsn) : IComparable<WalPosition>
 {
     /// <inheritdoc/>
     public int CompareTo(WalPosition other) =>
         Timeline != other.Timeline ? Timeline.CompareTo(other.Timeline) : Lsn.CompareTo(other.Lsn);
 
-    /// <summary>As PostgreSQL writes it, after the timeline: 3:0/5000148.</summary>
+    /// <summary>Formats the position as the timeline and a PostgreSQL-style LSN, such as 3:0/5000148.</summary>
     public override string ToString() => $"{Timeline}:{TextOf(Lsn)}";
 
-    /// <summary>0/5000148.</summary>
+    /// <summary>Formats an LSN as PostgreSQL does, such as 0/5000148.</summary>
     public static string TextOf(ulong lsn) =>
         string.Create(CultureInfo.InvariantCulture, $"{lsn >> 32:X}/{(uint)lsn:X}");
 
-    /// <summary>Reads 3:0/5000148.</summary>
+    /// <summary>Parses a position such as 3:0/5000148.</summary>
     public static bool TryParse(string? text, out WalPosition position)
     {
         position = default;
@@ -35,7 +34,7 @@ public readonly record struct WalPosition(int Timeline, ulong Lsn) : IComparable
         return true;
     }
 
-    /// <summary>Reads 0/5000148.</summary>
+    /// <summary>Parses an LSN such as 0/5000148.</summary>
     public static bool TryParseLsn(ReadOnlySpan<char> text, out ulong lsn)
     {
         lsn = 0;
@@ -52,15 +51,15 @@ public readonly record struct WalPosition(int Timeline, ulong Lsn) : IComparable
         return true;
     }
 
-    /// <summary>Less.</summary>
+    /// <summary>True if the left position is earlier than the right one.</summary>
     public static bool operator <(WalPosition left, WalPosition right) => left.CompareTo(right) < 0;
 
-    /// <summary>More.</summary>
+    /// <summary>True if the left position is later than the right one.</summary>
     public static bool operator >(WalPosition left, WalPosition right) => left.CompareTo(right) > 0;
 
-    /// <summary>Less or the same.</summary>
+    /// <summary>True if the left position is not later than the right one.</summary>
     public static bool operator <=(WalPosition left, WalPosition right) => left.CompareTo(right) <= 0;
 
-    /// <summary>More or the same.</summary>
+    /// <summary>True if the left position is not earlier than the right one.</summary>
     public static bool operator >=(WalPosition left, WalPosition right) => left.CompareTo(right) >= 0;
 }

@@ -7,15 +7,14 @@ using Ha.Resources.Secrets;
 
 namespace Ha.Resources.Fencing;
 
-/// <summary>Fence agents, as their packages ship them: parameters on the standard input, so that no password is in a
-/// process
-/// list. Source: the fence agents' API (exit code 0: done and made sure; 1: failed, or could not make sure; 2: off).
-/// </summary>
-/// <param name="folder">Where they are, such as /usr/sbin.</param>
-/// <param name="secrets">Where parameters that name a secret find it.</param>
+/// <summary>Runs standard fence agents. Parameters are passed on standard input so that passwords do not appear in the
+/// process list. Source: the fence agent API (exit code 0: done and verified; 1: failed or unverified; 2: powered
+/// off).</summary>
+/// <param name="folder">The directory of the agents, such as /usr/sbin.</param>
+/// <param name="secrets">Resolves secret references in parameters.</param>
 public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgents, IResourceAgents
 {
-    /// <summary>Where fence agents are on most systems.</summary>
+    /// <summary>The directory of the fence agents on most systems.</summary>
     public const string DefaultFolder = "/usr/sbin";
 
     private readonly HashSet<string> _watched = new(StringComparer.Ordinal);
@@ -27,14 +26,14 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
     {
         if (FencingDevices.IsWatchdog(request.Agent))
         {
-            // It stands for the nodes' own watchdogs, and needs no program.
+            // The watchdog device represents each node's own watchdog, so there is no agent to run.
             return request.Action is "off" or "reboot" or "on"
                 ? new FenceResult(false, "a node's watchdog is nobody else's to use", "", TimeSpan.Zero)
                 : new FenceResult(true, "", "", TimeSpan.Zero);
         }
 
-        // An agent that works is not asked first what it can do: that would cost a second while a node is not yet
-        // harmless.
+        // Try the action before fetching the agent's metadata, which would delay fencing by about a second. The
+        // metadata is fetched only if the attempt fails.
         var known = Known(request.Agent);
         var result = await Call(Suited(request, known), known, cancel).ConfigureAwait(false);
         var left = request.Timeout - result.Took;
@@ -50,7 +49,7 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
             : await Call(suited, learned, cancel).ConfigureAwait(false);
     }
 
-    // What cuts a node off its disks or its network knows no reboot: it is off then, and stays so.
+    // Storage and network fence agents have no reboot action, so "off" is used instead and the node stays cut off.
     private static FenceRequest Suited(FenceRequest request, Abilities? known) =>
         request.Action == "reboot" && known is { CanReboot: false } && !request.Parameters.ContainsKey("pcmk_reboot_action")
             ? request with { Action = "off" }
@@ -79,7 +78,8 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
         };
         var end = await ChildProcess.Run(path, [path], environment, InputOf(request, known), request.Timeout, cancel)
             .ConfigureAwait(false);
-        // What its interpreter warns of stands there, too.
+        // On success, prefer standard output, because standard error may contain only warnings from the agent's
+        // interpreter.
         var said = SafeText.Of(
             end.ExitCode == 0 && LastLine(end.Output) is { Length: > 0 } done ? done
             : ErrorOf(end.Errors) is { Length: > 0 } line ? line : LastLine(end.Output));
@@ -96,9 +96,8 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
         };
     }
 
-    /// <summary>The device as a resource: started means that it is watched from here. A device need not be started to
-    /// be
-    /// used.</summary>
+    /// <summary>Runs a resource operation on a fence device. Starting a device only means that it is monitored from
+    /// this node; it can be used for fencing without being started.</summary>
     public async Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
     {
         switch (request.Action)
@@ -149,7 +148,8 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
         }
     }
 
-    // Who does not say what it can do is taken to be able to reboot. Null where there was no answer at all.
+    // Fetches and caches the agent's capabilities from its metadata. Returns null if no usable metadata is available,
+    // in which case the agent is assumed to support reboot.
     private async Task<Abilities?> Learn(AgentName agent, TimeSpan timeout, CancellationToken cancel)
     {
         if (Known(agent) is { } known)
@@ -184,7 +184,8 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
         }
     }
 
-    /// <summary>What the agent reads: one name=value per line. Parameters of the manager's own stay out.</summary>
+    /// <summary>Builds the agent's standard input, with one name=value pair per line. The cluster's own <c>pcmk_*</c>
+    /// parameters are left out.</summary>
     private static string InputOf(FenceRequest request, Abilities? known)
     {
         var text = new StringBuilder();
@@ -213,7 +214,7 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
         return text.ToString();
     }
 
-    // How to call it is no reason, though every agent of the packages ends with it.
+    // Returns the agent's last error message, skipping the usage hint that all packaged fence agents print last.
     internal static string ErrorOf(string text) =>
         text.Split('\n').LastOrDefault(line => line.Contains("ERROR: ", StringComparison.Ordinal)
             && !line.Contains("Please use '-h' for usage", StringComparison.Ordinal)) is { } line
@@ -223,9 +224,9 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
     private static string LastLine(string text) =>
         text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).LastOrDefault() ?? "";
 
-    /// <summary>What an agent says of itself.</summary>
-    /// <param name="CanReboot">It has that action.</param>
-    /// <param name="Plug">The parameter that names what is to be switched; empty for none, null where it does not say.
-    /// </param>
+    /// <summary>The capabilities that a fence agent declares in its metadata.</summary>
+    /// <param name="CanReboot">True if it has a reboot action.</param>
+    /// <param name="Plug">The parameter that selects the target ("plug" or "port"); empty if it has neither, and null
+    /// if it lists no parameters.</param>
     private sealed record Abilities(bool CanReboot, string? Plug);
 }

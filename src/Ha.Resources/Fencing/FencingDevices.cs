@@ -5,9 +5,8 @@ using RegexOptions = System.Text.RegularExpressions.RegexOptions;
 
 namespace Ha.Resources.Fencing;
 
-/// <summary>Which devices can fence which node, and in which order: pure. Source: Pacemaker's device parameters
-/// (pcmk_*) and
-/// fencing topology.</summary>
+/// <summary>Pure functions that determine which devices can fence a node, and in which order. Source: Pacemaker's
+/// device parameters (pcmk_*) and fencing topology.</summary>
 public static class FencingDevices
 {
     private const string HostArgument = "pcmk_host_argument";
@@ -17,7 +16,7 @@ public static class FencingDevices
 
     private static readonly string[] s_plugs = ["plug", "port"];
 
-    // What the cluster has by itself where watchdogs count, as Pacemaker does: the node's own.
+    // The implicit device that represents a node's own watchdog when watchdog fencing is enabled, as in Pacemaker.
     private static readonly Primitive s_watchdog = new()
     {
         Id = "watchdog",
@@ -29,13 +28,14 @@ public static class FencingDevices
         ],
     };
 
-    /// <summary>How long a device may take, where nothing else is said.</summary>
+    /// <summary>The default timeout of a fencing action.</summary>
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(60);
 
-    /// <summary>The attempts for a target, in order: each is a list of devices of which all must succeed. Where there
-    /// are levels for the target they alone count, by their index, and a level that lacks one of its devices is none:
-    /// half of it would not make the node harmless. Without levels each device that knows the target is an attempt of
-    /// its own. Last comes the node's watchdog, where the cluster counts on those.</summary>
+    /// <summary>Returns the ways to fence a target, in the order to try them. Each is a list of devices that must all
+    /// succeed.</summary>
+    /// <remarks>If the target has fencing levels, only those are used, in index order. A level with a missing device is
+    /// skipped, because part of a level would not isolate the node. Without levels, each device that can fence the
+    /// target is a separate attempt. If watchdog fencing is enabled, the node's watchdog comes last.</remarks>
     public static ValueList<ValueList<Primitive>> Attempts(Configuration configuration, string target)
     {
         var attempts = DeviceAttempts(configuration, target);
@@ -44,14 +44,14 @@ public static class FencingDevices
             ? attempts : attempts.Add([watchdog]);
     }
 
-    /// <summary>True for a device that switches nothing: the node's own watchdog does it, and who fences waits.
-    /// </summary>
+    /// <summary>True if the device is the watchdog pseudo-device. It switches nothing: the fencing node just waits for
+    /// the target's own watchdog to fire.</summary>
     public static bool IsWatchdog(Primitive device) => device.Agent is { } agent && IsWatchdog(agent);
 
-    /// <summary>The same of an agent.</summary>
+    /// <summary>True if the agent is <c>fence_watchdog</c>.</summary>
     public static bool IsWatchdog(AgentName agent) => agent is { IsFencing: true, Type: WatchdogAgent };
 
-    // One that is configured says whose watchdogs count.
+    // An explicitly configured watchdog device limits watchdog fencing to the nodes that it lists.
     private static Primitive? WatchdogOf(Configuration configuration, string target) =>
         !WatchdogPromise.Counts(configuration) ? null
         : All(configuration).Where(IsWatchdog).ToList() is { Count: > 0 } own
@@ -83,8 +83,8 @@ public static class FencingDevices
                 .ToValueList();
     }
 
-    /// <summary>The levels of a target: those that name it, else those of the first pattern that fits its name, else
-    /// those of the first attribute that it has.</summary>
+    /// <summary>Returns a target's fencing levels: those that name it, or else those of the first pattern that matches
+    /// its name, or else those of the first node attribute that matches.</summary>
     public static ValueList<FencingLevel> LevelsOf(Configuration configuration, string target)
     {
         var named = configuration.FencingLevels.Where(level => level.Target == target).ToValueList();
@@ -109,7 +109,8 @@ public static class FencingDevices
                 .ToValueList();
     }
 
-    /// <summary>All fencing devices that are not switched off, at any depth.</summary>
+    /// <summary>Returns all fence devices, including those in groups, whose <c>target-role</c> is not
+    /// Stopped.</summary>
     public static IEnumerable<Primitive> All(Configuration configuration) =>
         configuration.Resources
             .SelectMany(resource => resource is Group group ? group.Members : (IEnumerable<Resource>)[resource])
@@ -117,14 +118,14 @@ public static class FencingDevices
             .Where(device => device.IsFencingDevice && !device.Meta.Any(set => set.Values.Any(pair =>
                 pair.Name == "target-role" && string.Equals(pair.Value, "Stopped", StringComparison.OrdinalIgnoreCase))));
 
-    /// <summary>Parameters of a device.</summary>
+    /// <summary>Returns a device's parameters, merged from all of its attribute sets.</summary>
     public static ValueMap<string> ParametersOf(Primitive device) => ValueMap<string>.Of(
         device.Parameters.OrderBy(set => set.Score).SelectMany(set => set.Values)
             .Select(pair => new KeyValuePair<string, string>(pair.Name, pair.Value ?? "")));
 
-    /// <summary>True when a device says that it can fence a node, or does not say whom it can fence. A device that is
-    /// to be asked for its hosts (pcmk_host_check: dynamic-list, status) is tried: its agent refuses a host that it
-    /// does not know.</summary>
+    /// <summary>True if a device lists the node as a target, or does not restrict its targets. A device whose targets
+    /// would have to be queried (<c>pcmk_host_check</c> is dynamic-list or status) is simply tried, because its agent
+    /// rejects unknown hosts.</summary>
     public static bool Knows(Primitive device, string target)
     {
         var parameters = ParametersOf(device);
@@ -141,57 +142,58 @@ public static class FencingDevices
             || (map.IsEmpty && list.Length == 0 && check != "static-list");
     }
 
-    /// <summary>What a device is told to switch: what its parameters say, whoever is meant, or else what it calls the
-    /// node: its entry in pcmk_host_map, or the node's name.</summary>
+    /// <summary>Returns the plug value for a target: the fixed plug in the device's parameters if there is one, or else
+    /// the node's entry in <c>pcmk_host_map</c>, or else the node name.</summary>
     public static string PlugOf(string target, ValueMap<string> parameters) =>
         GivenPlug(parameters) ?? MapOf(parameters).GetValueOrDefault(target) ?? target;
 
-    /// <summary>The parameter that names the node to an agent; null where nothing is to be added: the plug is given, or
-    /// the agent shall not be told. Source: Pacemaker Explained, "pcmk_host_argument".</summary>
-    /// <param name="parameters">The device's.</param>
-    /// <param name="known">plug or port, whichever the agent has; empty for neither, null where nobody knows.</param>
+    /// <summary>Returns the name of the parameter that passes the target to the agent, or null if none should be added
+    /// because the plug is fixed or the argument is disabled. Source: Pacemaker Explained,
+    /// "pcmk_host_argument".</summary>
+    /// <param name="known">"plug" or "port", whichever the agent supports; empty if it supports neither, and null if
+    /// that is unknown.</param>
     public static string? PlugArgument(ValueMap<string> parameters, string? known)
     {
         var argument = parameters.GetValueOrDefault(HostArgument) ?? known ?? s_plugs[^1];
         return argument is "none" or "" || GivenPlug(parameters) is not null ? null : argument;
     }
 
-    // To most agents the two names are one, and the last that they read counts.
+    // Most agents treat "plug" and "port" as synonyms and use whichever they read last.
     private static string? GivenPlug(ValueMap<string> parameters) =>
         (parameters.GetValueOrDefault(HostArgument) is { } own ? [own] : s_plugs)
             .Select(name => parameters.GetValueOrDefault(name))
             .LastOrDefault(value => value is not (null or "" or Dynamic));
 
-    /// <summary>A parameter that only says that the node is to be named.</summary>
+    /// <summary>True if the parameter is a plug parameter whose value is empty or "dynamic", which means that the
+    /// target is to be filled in.</summary>
     public static bool IsPlaceholder(string name, string value, ValueMap<string> parameters) => value is "" or Dynamic
         && (s_plugs.Contains(name, StringComparer.Ordinal) || parameters.GetValueOrDefault(HostArgument) == name);
 
-    /// <summary>What an agent calls an action: pcmk_ACTION_action, or the same word.</summary>
+    /// <summary>Returns the action name to pass to the agent: the value of <c>pcmk_ACTION_action</c> if it is set,
+    /// otherwise the action itself.</summary>
     public static string AgentAction(string action, ValueMap<string> parameters) =>
         parameters.GetValueOrDefault($"pcmk_{action}_action") ?? action;
 
-    /// <summary>How long an action of a device may take.</summary>
+    /// <summary>Returns the device's <c>pcmk_ACTION_timeout</c>, or the given default if it is not set.</summary>
     public static TimeSpan TimeoutOf(string action, ValueMap<string> parameters, TimeSpan otherwise) =>
         Seconds(parameters.GetValueOrDefault($"pcmk_{action}_timeout")) ?? otherwise;
 
-    /// <summary>How long a device may take to fence, all its tries together: its own pcmk_ACTION_timeout, else the
-    /// cluster's fencing-timeout.</summary>
+    /// <summary>Returns the time allowed for a device to fence, including all retries: its <c>pcmk_ACTION_timeout</c>,
+    /// or else the cluster's <c>fencing-timeout</c>.</summary>
     public static TimeSpan TimeoutOf(string action, ValueMap<string> parameters, Configuration configuration) =>
         TimeoutOf(
             action, parameters,
             Seconds(configuration.Property("fencing-timeout") ?? configuration.Property("stonith-timeout"))
                 is { Ticks: > 0 } common ? common : DefaultTimeout);
 
-    /// <summary>How often an action is tried, 1 at least.</summary>
+    /// <summary>Returns the number of attempts for an action, from <c>pcmk_ACTION_retries</c>: 1 to 10, and 2 by
+    /// default.</summary>
     public static int RetriesOf(string action, ValueMap<string> parameters) =>
         int.TryParse(parameters.GetValueOrDefault($"pcmk_{action}_retries"), out var retries) ? Math.Clamp(retries, 1, 10) : 2;
 
-    /// <summary>How long to wait before fencing: the device's base delay (of this target, where it has a map), and a
-    /// part of
-    /// what is left up to its greatest.</summary>
-    /// <param name="parameters">The device's.</param>
-    /// <param name="target">The node.</param>
-    /// <param name="share">0 to 1: the random part.</param>
+    /// <summary>Returns the delay before fencing: <c>pcmk_delay_base</c>, which may be a per-target map, plus a random
+    /// part of the remainder up to <c>pcmk_delay_max</c>.</summary>
+    /// <param name="share">A random number from 0 to 1.</param>
     public static TimeSpan DelayOf(ValueMap<string> parameters, string target, double share)
     {
         var text = parameters.GetValueOrDefault("pcmk_delay_base") ?? "";
@@ -202,7 +204,8 @@ public static class FencingDevices
         return greatest > delay ? delay + ((greatest - delay) * Math.Clamp(share, 0, 1)) : delay;
     }
 
-    /// <summary>True where the delays of the devices make one of two nodes faster when each fences the other.</summary>
+    /// <summary>True if the devices' delays break the tie when two nodes try to fence each other at the same
+    /// time.</summary>
     public static bool AreToldApart(Configuration configuration, string one, string other)
     {
         (TimeSpan Least, TimeSpan Most) DelaysFor(string target) =>
@@ -212,7 +215,8 @@ public static class FencingDevices
         return first != second || first.Least != first.Most;
     }
 
-    // An expression of a person is matched in time that grows with the name alone; one that is wrong fits nobody.
+    // The pattern is user input, so it is matched without backtracking, in linear time. An invalid pattern matches no
+    // node.
     private static bool Fits(string pattern, string target)
     {
         try

@@ -3,12 +3,12 @@ using Ha.Hocon;
 
 namespace Ha.Resources.Linux;
 
-/// <summary>Log lines on the standard error: one each, with the priority that the journal reads.</summary>
+/// <summary>Writes single-line log messages to stderr, with the syslog priority prefix that journald parses.</summary>
 public sealed class ConsoleLog(LogLevel least, TextWriter? target = null)
 {
     private readonly Lock _gate = new();
 
-    /// <summary>Writes one line.</summary>
+    /// <summary>Writes a message if its level is enabled, escaping control characters.</summary>
     public void Write(LogLevel level, string source, string text)
     {
         if (level < least)

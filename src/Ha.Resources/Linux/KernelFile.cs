@@ -4,8 +4,9 @@ using Ha.Resources.Linux.Processes;
 
 namespace Ha.Resources.Linux;
 
-/// <summary>Small files, mostly in /proc and of control groups, by the three calls that they need. Each operation uses
-/// several; the runtime's streams would measure and lock each, and throw where its process has ended.</summary>
+/// <summary>Reads and writes small files, mostly in /proc and the cgroup file system, with plain system calls. Every
+/// operation accesses several such files, and .NET streams would stat and lock each one, and throw if the process has
+/// exited.</summary>
 internal static unsafe class KernelFile
 {
     private const int WriteOnly = 1;
@@ -13,7 +14,7 @@ internal static unsafe class KernelFile
     private const int Truncate = 0x200;
     private const int PieceBytes = 4096;
 
-    /// <summary>Its text; empty where it is gone.</summary>
+    /// <summary>Returns the file's contents, or empty if it does not exist or cannot be read.</summary>
     public static string Read(string path)
     {
         var descriptor = NativeProcess.Open(path, NativeProcess.CloseOnExec);
@@ -34,12 +35,12 @@ internal static unsafe class KernelFile
         return count < 0 ? "" : Encoding.UTF8.GetString(all.WrittenSpan);
     }
 
-    /// <summary>Writes to one that is there.</summary>
-    /// <returns>False where it is not, or the kernel refuses.</returns>
+    /// <summary>Writes to an existing file.</summary>
+    /// <returns>False if the file does not exist or the write fails.</returns>
     public static bool TryWrite(string path, string text) => TryWrite(path, text, WriteOnly);
 
-    /// <summary>Makes one anew, for its owner alone.</summary>
-    /// <returns>False where its folder is not there, or takes nothing.</returns>
+    /// <summary>Creates or truncates a file and writes to it. A new file has mode 0600.</summary>
+    /// <returns>False if the directory does not exist or the write fails.</returns>
     public static bool TryMake(string path, string text) => TryWrite(path, text, WriteOnly | Create | Truncate);
 
     private static bool TryWrite(string path, string text, int flags)

@@ -7,13 +7,14 @@ using Ha.Resources.Agents;
 
 namespace Ha.Resources.Secrets;
 
-/// <summary>Secrets of this node: the configuration names them, and only the node that uses one looks it up, at each
-/// use. They are in no state, log or report.</summary>
-/// <param name="folder">Where secret://NAME is: /var/lib/ha/secrets.</param>
-/// <param name="credentialFolder">Where cred://NAME is: systemd's credentials of our unit; null for none.</param>
+/// <summary>This node's secrets. The configuration contains only references, which the node that needs a secret
+/// resolves each time it is used. Secret values never appear in the cluster state, logs or reports.</summary>
+/// <param name="folder">The directory for secret://NAME, normally /var/lib/ha/secrets.</param>
+/// <param name="credentialFolder">The directory for cred://NAME, which holds the systemd credentials of the daemon's
+/// unit; null if there is none.</param>
 public sealed partial class SecretStore(string folder, string? credentialFolder)
 {
-    /// <summary>Longest secret.</summary>
+    /// <summary>The maximum size of a secret, in bytes.</summary>
     public const int MaxBytes = 64 * 1024;
 
     private const UnixFileMode ForOthers =
@@ -22,8 +23,8 @@ public sealed partial class SecretStore(string folder, string? credentialFolder)
     private const UnixFileMode FolderMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
     private const UnixFileMode FileMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    /// <summary>Parameters with every reference replaced by its secret.</summary>
-    /// <returns>Empty, or what is missing, without a secret in it.</returns>
+    /// <summary>Replaces every secret reference in the parameters with its value.</summary>
+    /// <returns>An error message that contains no secret, or empty on success.</returns>
     public string Resolve(ValueMap<string> parameters, out ValueMap<string> resolved)
     {
         resolved = parameters;
@@ -48,11 +49,8 @@ public sealed partial class SecretStore(string folder, string? credentialFolder)
         return "";
     }
 
-    /// <summary>The same beside the caller, and no longer than it has time: a path may lead to a mount whose server is
-    /// gone.</summary>
-    /// <param name="parameters">The parameters.</param>
-    /// <param name="limit">How long the caller has.</param>
-    /// <param name="cancel">Ends the waiting.</param>
+    /// <summary>Resolves secret references on a separate thread and with a timeout, because a secret's file may be on a
+    /// hung network mount.</summary>
     public async Task<(string Error, ValueMap<string> Resolved)> Resolve(
         ValueMap<string> parameters, TimeSpan limit, CancellationToken cancel)
     {
@@ -74,8 +72,8 @@ public sealed partial class SecretStore(string folder, string? credentialFolder)
         }
     }
 
-    /// <summary>Looks up a reference.</summary>
-    /// <returns>Empty, or why there is no secret.</returns>
+    /// <summary>Resolves one secret reference.</summary>
+    /// <returns>An error message, or empty on success.</returns>
     public string Find(string reference, out string secret)
     {
         secret = "";
@@ -107,7 +105,7 @@ public sealed partial class SecretStore(string folder, string? credentialFolder)
                 return $"{path} is open to others than its owner: chmod 600 {path}";
             }
 
-            // Editors end a file with a line end, which is no part of the secret, and some begin it with a mark.
+            // Strip the trailing newline and the byte order mark that editors may add. They are not part of the secret.
             var text = Encoding.UTF8.GetString(file.Bytes).TrimStart('\ufeff');
             secret = text.EndsWith('\n') ? text[..^1].TrimEnd('\r') : text;
             return secret.Length == 0 ? $"{path} is empty" : "";
@@ -118,13 +116,13 @@ public sealed partial class SecretStore(string folder, string? credentialFolder)
         }
     }
 
-    /// <summary>Names of the secrets that this node keeps.</summary>
+    /// <summary>Returns the names of the secrets stored on this node.</summary>
     public IReadOnlyList<string> Names() => Directory.Exists(folder)
         ? [.. Directory.EnumerateFiles(folder).Select(path => Path.GetFileName(path)!).Order(StringComparer.Ordinal)]
         : [];
 
-    /// <summary>Keeps a secret under a name; an older one of that name is gone at once.</summary>
-    /// <returns>Empty, or why it could not be kept.</returns>
+    /// <summary>Stores a secret, atomically replacing any existing secret of that name.</summary>
+    /// <returns>An error message, or empty on success.</returns>
     public string Keep(string name, string secret)
     {
         if (!SafeName().IsMatch(name))
@@ -163,8 +161,8 @@ public sealed partial class SecretStore(string folder, string? credentialFolder)
         }
     }
 
-    /// <summary>Forgets a secret.</summary>
-    /// <returns>Empty, or why it is still there or never was.</returns>
+    /// <summary>Deletes a secret.</summary>
+    /// <returns>An error message if it does not exist or cannot be deleted, otherwise empty.</returns>
     public string Forget(string name)
     {
         var path = Path.Combine(folder, name);

@@ -1,13 +1,13 @@
 namespace Ha.Resources.Watchdog;
 
-/// <summary>A timer outside of the program that restarts the host unless it is patted in time. The kernel's device is
-/// one implementation, a test's another.</summary>
+/// <summary>A timer outside the daemon that resets the host unless it is fed in time. It is implemented by the kernel's
+/// watchdog device, and by fakes in tests.</summary>
 public interface IWatchdog : IDisposable
 {
-    /// <summary>Begins its time anew.</summary>
+    /// <summary>Feeds the watchdog, which restarts its timer.</summary>
     void Pat();
 
-    /// <summary>Stops it: the host is not restarted any more. Without it the time goes on after the program's
-    /// end.</summary>
+    /// <summary>Disarms the watchdog. Without this call, the timer keeps running after the daemon exits and resets the
+    /// host.</summary>
     void Disarm();
 }

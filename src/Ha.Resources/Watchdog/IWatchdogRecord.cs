@@ -1,20 +1,21 @@
 namespace Ha.Resources.Watchdog;
 
-/// <summary>What a program leaves to the next one of the same boot of a host: that others count on the watchdog, and
-/// when a majority last heard this node. The next one must keep the promise, though it knows nothing else
-/// yet.</summary>
+/// <summary>Persists watchdog fencing state across daemon restarts within one boot: that other nodes rely on this
+/// node's watchdog, and when a majority last confirmed contact with it. A restarted daemon must honor the same deadline
+/// before it has any other cluster state.</summary>
 public interface IWatchdogRecord
 {
-    /// <summary>What an earlier program has left; null for nothing.</summary>
+    /// <summary>Returns the state that a previous daemon process saved, or null if there is none.</summary>
     WatchdogLegacy? Read();
 
-    /// <summary>Keeps it.</summary>
-    /// <param name="legacy">Null where nobody counts on the watchdog any more.</param>
-    /// <returns>False where it could not be kept: then nothing may be promised.</returns>
+    /// <summary>Saves the state.</summary>
+    /// <param name="legacy">The state, or null if other nodes no longer rely on this node's watchdog.</param>
+    /// <returns>False if it could not be saved. The node must then not offer watchdog fencing.</returns>
     bool Write(WatchdogLegacy? legacy);
 }
 
-/// <summary>What is left to the next program.</summary>
-/// <param name="Promise">So long after it was last heard the others may count the node as dead.</param>
-/// <param name="SinceHeard">How long ago that is.</param>
+/// <summary>The watchdog fencing state that is saved for the next daemon process.</summary>
+/// <param name="Promise">The time after the last confirmed contact at which other nodes may assume that this node has
+/// reset itself.</param>
+/// <param name="SinceHeard">The time since a majority last confirmed contact with this node.</param>
 public sealed record WatchdogLegacy(TimeSpan Promise, TimeSpan SinceHeard);

@@ -1,8 +1,8 @@
 namespace Ha.Resources.Watchdog;
 
-/// <summary>A watchdog that is opened with the first pat: opening it begins its time anew, and the one before this
-/// program may be about to keep a promise.</summary>
-/// <param name="open">Opens it.</param>
+/// <summary>Opens the watchdog device only when it is first fed. Opening it restarts its timer, which could postpone a
+/// reset that the previous daemon process left pending and that other nodes rely on.</summary>
+/// <param name="open">Opens the device.</param>
 public sealed class LateWatchdog(Func<IWatchdog> open) : IWatchdog
 {
     private IWatchdog? _device;

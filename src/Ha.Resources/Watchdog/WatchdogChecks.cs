@@ -2,36 +2,35 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Watchdog;
 
-/// <summary>What a node knows of itself when its watchdog is to be patted.</summary>
-/// <param name="IsActive">It is in an epoch.</param>
-/// <param name="RunsSomething">Something of the cluster's may run here.</param>
-/// <param name="NoQuorumPolicy">What the cluster says of a node without quorum; null for nothing.</param>
-/// <param name="SinceActive">How long it has been in no epoch; zero while it is.</param>
+/// <summary>The node state that determines whether the watchdog is fed.</summary>
+/// <param name="IsActive">True if the node is in an active epoch.</param>
+/// <param name="RunsSomething">True if cluster resources may be running on the node.</param>
+/// <param name="NoQuorumPolicy">The cluster's <c>no-quorum-policy</c>; null if it is not set.</param>
+/// <param name="SinceActive">The time since the node was last in an active epoch; zero while it is in one.</param>
 public sealed record WatchdogView(bool IsActive, bool RunsSomething, string? NoQuorumPolicy, TimeSpan SinceActive)
 {
-    /// <summary>So long after a majority last heard this node the others may count it as dead; null where nobody counts
-    /// on its watchdog.</summary>
+    /// <summary>The time after the last confirmed contact with a majority at which other nodes may assume that this
+    /// node has reset itself. Null if watchdog fencing is not in use.</summary>
     public TimeSpan? Promise { get; init; }
 
-    /// <summary>How long ago that was.</summary>
+    /// <summary>The time since a majority last confirmed contact with this node.</summary>
     public TimeSpan SinceHeard { get; init; }
 
-    /// <summary>The others want this node dead.</summary>
+    /// <summary>True if the other nodes are fencing this node.</summary>
     public bool IsBeingFenced { get; init; }
 }
 
-/// <summary>Shall the host live: pure.</summary>
+/// <summary>Pure logic that decides whether the watchdog is fed or is left to reset the host.</summary>
 public static class WatchdogChecks
 {
     /// <summary>The watchdog timeout of a node whose node.conf does not set one.</summary>
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>True while the watchdog is to be patted. A node that has lost the others and could not stop what runs
-    /// there is restarted, unless the cluster says that it shall go on alone. Where the others count on it, it is off
-    /// before they do.</summary>
-    /// <param name="view">What the node knows.</param>
-    /// <param name="timeout">The watchdog's time: as long a node may try to stop; as long again until it
-    /// restarts.</param>
+    /// <summary>True if the watchdog should be fed. A node that has lost quorum and could not stop its resources is
+    /// reset, unless <c>no-quorum-policy</c> lets it continue. With watchdog fencing, feeding stops early enough that
+    /// the reset happens before other nodes assume it has.</summary>
+    /// <param name="timeout">The watchdog timeout. Without watchdog fencing, a node has this long to stop its
+    /// resources, and is reset after the same time again.</param>
     public static bool MayLive(WatchdogView view, TimeSpan timeout) => view.Promise is { } promise
         ? !view.IsBeingFenced && (!view.RunsSomething || IsInTime(promise, view.SinceHeard, timeout))
         : view.IsActive || !view.RunsSomething || view.NoQuorumPolicy switch
@@ -41,10 +40,11 @@ public static class WatchdogChecks
             _ => view.SinceActive < timeout,
         };
 
-    /// <summary>True where a watchdog that is patted now has restarted the host before its promise is due.</summary>
-    /// <param name="promise">What the others count on.</param>
-    /// <param name="sinceHeard">How long ago a majority last heard this node.</param>
-    /// <param name="timeout">The watchdog's time.</param>
+    /// <summary>True if a watchdog that is fed now would still reset the host, with a safety margin, before other nodes
+    /// assume that it has.</summary>
+    /// <param name="promise">The time after the last confirmed contact at which other nodes assume the reset.</param>
+    /// <param name="sinceHeard">The time since a majority last confirmed contact with this node.</param>
+    /// <param name="timeout">The watchdog timeout.</param>
     public static bool IsInTime(TimeSpan promise, TimeSpan sinceHeard, TimeSpan timeout) =>
         sinceHeard + timeout + WatchdogPromise.Margin <= promise;
 }

@@ -3,28 +3,28 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Ha.Resources.Watchdog;
 
-/// <summary>The kernel's watchdog: while it is open and not patted its time runs out, and the host restarts. Source:
-/// the kernel's watchdog API (any byte pats, the letter V before the end disarms).</summary>
+/// <summary>The kernel's watchdog device, which once opened resets the host unless it is fed in time. Source: the
+/// kernel's watchdog API (writing any byte feeds it, and writing "V" before closing disarms it).</summary>
 public sealed partial class WatchdogDevice : IWatchdog
 {
     private const uint SetTimeout = 0xC0045706;
     private const byte Alive = (byte)'.';
     private const byte Farewell = (byte)'V';
 
-    // Not RandomAccess: it refuses devices in which nobody can seek, as this one.
+    // A FileStream is used because RandomAccess rejects non-seekable files such as this device.
     private readonly FileStream _file;
 
     private WatchdogDevice(SafeFileHandle file, TimeSpan timeout) =>
         (_file, Timeout) = (new FileStream(file, FileAccess.Write, bufferSize: 0), timeout);
 
-    /// <summary>Its time as the driver has set it: some know only certain lengths.</summary>
+    /// <summary>The timeout that the driver actually set. Some drivers support only certain values.</summary>
     public TimeSpan Timeout { get; }
 
-    /// <summary>Opens it, which begins its time.</summary>
-    /// <param name="path">Such as /dev/watchdog.</param>
-    /// <param name="timeout">Whole seconds, 1 at least.</param>
-    /// <exception cref="IOException">There is none, somebody else has it, or it knows no such time.</exception>
-    /// <exception cref="UnauthorizedAccessException">The caller may not.</exception>
+    /// <summary>Opens the device, which starts its timer.</summary>
+    /// <param name="path">The device path, such as /dev/watchdog.</param>
+    /// <param name="timeout">The timeout, which is rounded up to whole seconds and is at least 1 s.</param>
+    /// <exception cref="IOException">The device does not exist, is in use, or does not support the timeout.</exception>
+    /// <exception cref="UnauthorizedAccessException">Permission to open the device was denied.</exception>
     public static WatchdogDevice Open(string path, TimeSpan timeout)
     {
         var file = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);

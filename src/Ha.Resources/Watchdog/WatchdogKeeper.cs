@@ -1,28 +1,27 @@
 namespace Ha.Resources.Watchdog;
 
-/// <summary>Pats a watchdog for as long as the host may live. A program that hangs, is killed or is frozen pats
-/// nothing.</summary>
-/// <param name="device">The watchdog.</param>
-/// <param name="timeout">Its time.</param>
+/// <summary>Feeds the watchdog as long as <see cref="WatchdogChecks"/> allows it. If the daemon hangs, is frozen or is
+/// killed, feeding stops and the host is reset.</summary>
+/// <param name="timeout">The watchdog timeout.</param>
 public sealed class WatchdogKeeper(IWatchdog device, TimeSpan timeout) : IDisposable
 {
-    // Three pats may come late before the fourth is missed.
+    // The watchdog is fed four times per timeout, so that a few late feeds do not reset the host.
     private const int PatsInTime = 4;
 
     private readonly Lock _gate = new();
     private bool _isGivenUp;
     private bool _isOver;
 
-    /// <summary>The watchdog's time.</summary>
+    /// <summary>The watchdog timeout.</summary>
     public TimeSpan Timeout => timeout;
 
-    /// <summary>How often it is patted.</summary>
+    /// <summary>The interval at which the watchdog is fed.</summary>
     public TimeSpan Interval => timeout / PatsInTime;
 
-    /// <summary>One pat, if the host may live. Once it may not, it never may again, unless the others count on this
-    /// watchdog: then they say in time whether they have.</summary>
-    /// <returns>False where the watchdog is left to itself.</returns>
-    /// <exception cref="IOException">It cannot be patted.</exception>
+    /// <summary>Feeds the watchdog once if the node's state allows it. After one refusal it is never fed again, except
+    /// under watchdog fencing, where feeding resumes if the other nodes confirm contact in time.</summary>
+    /// <returns>False if the watchdog is being left to expire.</returns>
+    /// <exception cref="IOException">Writing to the device failed.</exception>
     public bool Round(WatchdogView view)
     {
         lock (_gate)
@@ -38,7 +37,8 @@ public sealed class WatchdogKeeper(IWatchdog device, TimeSpan timeout) : IDispos
         }
     }
 
-    /// <summary>The end of a program after which nothing of the cluster's runs here: the host goes on.</summary>
+    /// <summary>Disarms the watchdog when the daemon exits with no resources running, so that the host is not reset. It
+    /// stays armed if feeding has already been given up permanently.</summary>
     public void Farewell()
     {
         lock (_gate)

@@ -2,9 +2,11 @@ using System.Globalization;
 
 namespace Ha.Resources.Watchdog;
 
-/// <summary>The record in a file that is gone after a boot, by the clock that all programs of one boot share.</summary>
-/// <param name="path">In a folder such as /run.</param>
-/// <param name="boot">Names this boot: a container that stands for a host may keep its /run.</param>
+/// <summary>Stores the watchdog fencing state in a file that is valid for one boot. Times use the monotonic clock,
+/// which all processes share within a boot.</summary>
+/// <param name="path">The file, in a directory such as /run.</param>
+/// <param name="boot">The current boot's identifier. It is stored in the file because a container that acts as a host
+/// may keep its /run across restarts.</param>
 public sealed class WatchdogRecordFile(string path, string boot) : IWatchdogRecord
 {
     /// <inheritdoc/>

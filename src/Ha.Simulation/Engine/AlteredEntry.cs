@@ -4,11 +4,11 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Engine;
 
-/// <summary>An entry as it would be if memory had changed under its checksums: another change in the same
-/// place.</summary>
+/// <summary>Simulates memory corruption that checksums cannot detect: a log entry keeps its index but carries a
+/// different change.</summary>
 internal static class AlteredEntry
 {
-    /// <summary>Null for a message that is no entry.</summary>
+    /// <summary>Returns the corrupted message, or null if the message is not a log append.</summary>
     public static byte[]? Of(ReadOnlyMemory<byte> bytes) =>
         new PartCollector().Add(default, bytes, out var whole).Length == 0 && whole is { } body
         && ClusterMessageCodec.TryDecode(body.Span, out var message, out _) && message is ClusterMessage.Append append

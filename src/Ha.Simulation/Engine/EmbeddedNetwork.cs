@@ -5,13 +5,15 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Engine;
 
-/// <summary>The embedded engine in a simulated world: each program's <see cref="ViewMachine"/>, over wires that lose,
-/// delay and cut, between hosts whose kernels answer for programs that are gone or stand still.</summary>
+/// <summary>Simulates the embedded engine. It runs each daemon's production <see cref="ViewMachine"/> over a network
+/// that drops, delays and partitions messages. A host's kernel still answers when its daemon is dead or
+/// suspended.</summary>
 public sealed class EmbeddedNetwork : ISimulatedNetwork
 {
     private const int HellosUntilLost = 5;
 
-    // What knocks a message out of a connection is rarer than what a new ring drops.
+    // Scales down UnknownDropPercent: losing a message on an established connection is much rarer than corosync
+    // dropping one in a new ring.
     private const int LossDivisor = 50;
 
     private static readonly TimeSpan s_longestWay = TimeSpan.FromMilliseconds(1);
@@ -26,14 +28,14 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
     private readonly SimulatedMembership _membership;
     private uint _process;
 
-    /// <summary>A network without programs.</summary>
-    /// <param name="now">What time it is.</param>
-    /// <param name="after">Does something later.</param>
-    /// <param name="random">All that is by chance here.</param>
-    /// <param name="names">Of the hosts, by number from 1 on.</param>
-    /// <param name="faults">How it misbehaves.</param>
-    /// <param name="votes">Of each host; one where not said.</param>
-    /// <param name="isPowered">Whether a host has power.</param>
+    /// <summary>Creates a network on which no daemon runs yet.</summary>
+    /// <param name="now">Returns the virtual time.</param>
+    /// <param name="after">Schedules a callback after a delay.</param>
+    /// <param name="random">The source of all random choices.</param>
+    /// <param name="names">The host names, in order of node ID starting at 1.</param>
+    /// <param name="faults">How the engine misbehaves.</param>
+    /// <param name="votes">The votes of each host; null for one vote each.</param>
+    /// <param name="isPowered">Returns true if the host with a node ID has power.</param>
     public EmbeddedNetwork(
         Func<TimeSpan> now, Action<TimeSpan, Action> after, Random random, IReadOnlyList<string> names,
         EngineFaults faults, IReadOnlyList<int>? votes, Func<uint, bool> isPowered)
@@ -122,7 +124,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
     }
 
     /// <inheritdoc/>
-    /// <remarks>In a half of the cases it is one cable that breaks, to one other host, for both ways.</remarks>
+    /// <remarks>In half of the cases, only the link to one other host breaks instead, in both directions.</remarks>
     public void Mute(uint node, bool isMute)
     {
         if (isMute && _random.Next(2) == 0)
@@ -201,7 +203,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
 
     private EmbeddedHost Of(uint node) => _hosts[(int)node - 1];
 
-    // The kernel of a host that has power ends the connections of a program that is gone.
+    // If the host still has power, its kernel closes the dead daemon's connections, so the peers notice immediately.
     private void End(EmbeddedHost host)
     {
         if (host.State is not { } state)
@@ -231,7 +233,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
             return;
         }
 
-        // Whether its timers or its sockets have the first word is by chance.
+        // After a pause, it is random whether expired timers or queued messages are handled first.
         var held = host.Held.ToList();
         host.Held.Clear();
         if (_random.Next(2) == 0)
@@ -252,7 +254,8 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
 
         if (host.IsFrozen || host.IsPaused)
         {
-            // Its own timers look again when it goes on.
+            // Queue the input until the daemon resumes. Timer ticks are dropped, because resuming checks the timers
+            // anyway.
             if (input is not ViewInput.TimePassed)
             {
                 var self = host.State.Self;
@@ -319,7 +322,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
         });
     }
 
-    // A question and its answer: both ways must be open.
+    // A probe of the peer's kernel and its reply; both directions must be open.
     private void Ask(EmbeddedHost from, EmbeddedHost to) => Travel(from, to, () =>
     {
         if (_isPowered(to.Node) && !to.IsFrozen)
@@ -329,7 +332,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
         }
     });
 
-    // What one host sends another stays in its order; what is under way when the wire is cut is lost.
+    // Messages between two hosts arrive in order. A message that is in flight when the link is cut is lost.
     private void Travel(EmbeddedHost from, EmbeddedHost to, Action arrive)
     {
         if (!Hears(to.Node, from.Node))

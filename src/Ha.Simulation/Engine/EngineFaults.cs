@@ -1,40 +1,45 @@
 namespace Ha.Simulation.Engine;
 
-/// <summary>How the engine of a run misbehaves as a rule, beside the faults that come by schedule. Source: what
-/// corosync
-/// was seen or read to do.</summary>
+/// <summary>How the cluster engine misbehaves throughout a run, in addition to the scheduled faults. Based on observed
+/// and documented corosync behavior.</summary>
 public sealed record EngineFaults
 {
     /// <summary>A well-behaved engine.</summary>
     public static EngineFaults None { get; } = new();
 
-    /// <summary>How long it takes to see that a member is gone: token and consensus.</summary>
+    /// <summary>How long the engine takes to detect a lost member (corosync's token plus consensus timeouts).</summary>
     public TimeSpan DetectionTime { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>A new ring takes no messages for up to this long, while its services get in step.</summary>
+    /// <summary>The maximum time for which a new ring rejects messages while corosync's services synchronize.</summary>
     public TimeSpan LongestSync { get; init; } = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The word on quorum comes up to this much later than the membership, or before it.</summary>
+    /// <summary>The maximum delay of the quorum notification after the membership change. The notification may also
+    /// arrive first.</summary>
     public TimeSpan LatestQuorum { get; init; } = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Members get the same message up to this much apart.</summary>
+    /// <summary>The maximum difference between the times at which two members receive the same message.</summary>
     public TimeSpan LongestLag { get; init; }
 
-    /// <summary>In percent: a ring breaks again before its members have seen it.</summary>
+    /// <summary>The probability, in percent, that a new ring breaks again before all members have been notified of
+    /// it.</summary>
     public int AbortPercent { get; init; }
 
-    /// <summary>In percent: what comes first from a node that a member does not know yet is dropped there.</summary>
+    /// <summary>The probability, in percent, that a member of a new ring drops the first messages from a node that it
+    /// does not know yet.</summary>
     public int UnknownDropPercent { get; init; }
 
-    /// <summary>In percent: a process that died stays in the group until the ring changes twice.</summary>
+    /// <summary>The probability, in percent, that a dead process stays in the process group for the next two ring
+    /// changes.</summary>
     public int GhostPercent { get; init; }
 
-    /// <summary>In percent: the old process of a host is still in the group when the new one joins.</summary>
+    /// <summary>The probability, in percent, that a dead process leaves the group several seconds late, so it may still
+    /// be listed when its successor joins.</summary>
     public int LingerPercent { get; init; }
 
-    /// <summary>A program that starts again has the process id of the one before.</summary>
+    /// <summary>True if a restarted daemon gets the same process ID as its predecessor.</summary>
     public bool IsSameProcessId { get; init; }
 
-    /// <summary>A node that boots alone in a cluster of two has quorum before it has seen the other.</summary>
+    /// <summary>True if a node of a two-node cluster that boots alone is quorate before it has seen its peer (no
+    /// wait_for_all).</summary>
     public bool IsQuorateAlone { get; init; } = true;
 }

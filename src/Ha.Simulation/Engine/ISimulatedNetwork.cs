@@ -2,60 +2,63 @@ using Ha.Actors.Messaging;
 
 namespace Ha.Simulation.Engine;
 
-/// <summary>A simulated cluster engine with the wires between its hosts, and all that can be done to both.</summary>
+/// <summary>A simulated cluster engine and the network between its hosts, with methods to inject faults into
+/// both.</summary>
 public interface ISimulatedNetwork
 {
-    /// <summary>How it misbehaves; replaced when all faults end.</summary>
+    /// <summary>How the engine misbehaves. Reset by <see cref="Heal"/>.</summary>
     EngineFaults Faults { get; set; }
 
-    /// <summary>A host's engine starts.</summary>
+    /// <summary>Starts the engine on a host.</summary>
     void StartEngine(uint node);
 
-    /// <summary>A host's engine ends, with its host or alone.</summary>
+    /// <summary>Stops the engine on a host, after a power loss or an engine crash.</summary>
     void EndEngine(uint node, string reason);
 
-    /// <summary>A host's engine stands still; the others notice after their time.</summary>
+    /// <summary>Suspends the engine on a host. The other nodes notice after the detection time.</summary>
     void Freeze(uint node);
 
-    /// <summary>It goes on: what it had ordered comes at once, then the view changes.</summary>
+    /// <summary>Resumes a suspended engine. Messages that were queued arrive in a burst, and then the membership
+    /// changes.</summary>
     void Thaw(uint node);
 
-    /// <summary>The program of a host stands still, or goes on; its kernel runs.</summary>
+    /// <summary>Suspends or resumes a host's daemon while its kernel keeps running.</summary>
     void PauseProgram(uint node, bool isPaused);
 
-    /// <summary>A node does not get the next messages of another one.</summary>
+    /// <summary>Makes a node miss the next <paramref name="count"/> messages from one sender.</summary>
     void Skip(uint node, uint sender, int count);
 
-    /// <summary>Takes no messages of this node for a while.</summary>
+    /// <summary>Makes the engine reject a node's outgoing messages with "try again" for the given time.</summary>
     void Clog(uint node, TimeSpan length);
 
-    /// <summary>What a host sends reaches another one.</summary>
+    /// <summary>Returns true if packets from the sender reach the listener.</summary>
     bool Hears(uint listener, uint sender);
 
-    /// <summary>A host stands still.</summary>
+    /// <summary>Returns true if the host is suspended by <see cref="Freeze"/>.</summary>
     bool IsStill(uint node);
 
-    /// <summary>Puts nodes on sides that do not hear each other; the engine notices after its time.</summary>
+    /// <summary>Partitions the network; the list gives each node's partition number. The engine notices after the
+    /// detection time.</summary>
     void Split(IReadOnlyList<int> sides);
 
-    /// <summary>The others stop to hear this node, or hear it again.</summary>
+    /// <summary>Starts or ends a one-way failure in which the other nodes receive nothing from this node.</summary>
     void Mute(uint node, bool isMute);
 
-    /// <summary>The next entry that a node receives is another one than was sent.</summary>
+    /// <summary>Corrupts the next log entry that the node receives.</summary>
     void Alter(uint node);
 
-    /// <summary>All faults of engines and wires end.</summary>
+    /// <summary>Ends all engine and network faults.</summary>
     void Heal();
 
-    /// <summary>A program that has not opened its connection yet.</summary>
+    /// <summary>Creates a daemon's link to the engine. The link is not open until it is started.</summary>
     SimulatedLink Connect(uint node, string name, uint process);
 
-    /// <summary>A program opened its connection.</summary>
+    /// <summary>Called when a daemon opens its link.</summary>
     void Opened(SimulatedLink link);
 
-    /// <summary>A program closed its connection, or ended.</summary>
+    /// <summary>Called when a daemon closes its link or dies.</summary>
     void Closed(SimulatedLink link);
 
-    /// <summary>A program has a message for all.</summary>
+    /// <summary>Multicasts a daemon's message to all members.</summary>
     SendOutcome Send(SimulatedLink link, ReadOnlyMemory<byte> message);
 }

@@ -3,7 +3,7 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Engine;
 
-/// <summary>The engine's process on one host: what it has ordered for its program, and whether it runs.</summary>
+/// <summary>The simulated corosync process on one host: its state and the events queued for the local daemon.</summary>
 internal sealed class SimulatedEngine(SimulatedScheduler scheduler, uint node)
 {
     private readonly Queue<(TimeSpan At, LinkEvent Event)> _inbox = new();
@@ -11,44 +11,47 @@ internal sealed class SimulatedEngine(SimulatedScheduler scheduler, uint node)
 
     public uint Node => node;
 
-    /// <summary>Engines of one side hear each other.</summary>
+    /// <summary>The network partition that the host is in. Only engines in the same partition can
+    /// communicate.</summary>
     public int Side { get; set; }
 
-    /// <summary>It runs.</summary>
     public bool IsUp { get; set; }
 
-    /// <summary>It runs and does nothing.</summary>
+    /// <summary>True while the process is suspended.</summary>
     public bool IsFrozen { get; set; }
 
-    /// <summary>The others do not hear it, though it hears them: the ring flaps.</summary>
+    /// <summary>True if the host receives packets but its own are lost, which makes the ring flap.</summary>
     public bool IsMute { get; set; }
 
-    /// <summary>Takes no message before this time.</summary>
+    /// <summary>The engine rejects outgoing messages until this time.</summary>
     public TimeSpan BusyUntil { get; set; }
 
-    /// <summary>The program's connection; null for none.</summary>
+    /// <summary>The local daemon's link; null if there is none.</summary>
     public SimulatedLink? Link { get; set; }
 
-    /// <summary>The ring that it is in; null between rings.</summary>
+    /// <summary>The ring that this engine belongs to; null between rings.</summary>
     public SimulatedRing? Ring { get; set; }
 
-    /// <summary>Senders whose next messages are dropped here, and how many.</summary>
+    /// <summary>The number of upcoming messages to drop, by sender node ID.</summary>
     public Dictionary<uint, int> Unknown { get; } = [];
 
-    /// <summary>It has seen enough votes since it started: two-node mode waits for that.</summary>
+    /// <summary>True once the engine has been in a ring with all nodes since it started. Two-node quorum with
+    /// wait_for_all requires this.</summary>
     public bool HasSeenAll { get; set; }
 
-    /// <summary>The next entry comes altered.</summary>
+    /// <summary>True if the next log entry is to be delivered corrupted.</summary>
     public bool AltersNext { get; set; }
 
-    /// <summary>An entry came altered.</summary>
+    /// <summary>Clears <see cref="AltersNext"/>. Always returns true, so that it can be used inside a
+    /// condition.</summary>
     public bool TakeAltered()
     {
         AltersNext = false;
         return true;
     }
 
-    /// <summary>Hands an event to the program, after what waits already.</summary>
+    /// <summary>Delivers an event to the daemon after the given lag, behind any events that are already
+    /// queued.</summary>
     public void Deliver(LinkEvent happened, TimeSpan lag)
     {
         if (lag == TimeSpan.Zero && _inbox.Count == 0 && !IsFrozen)
@@ -61,14 +64,14 @@ internal sealed class SimulatedEngine(SimulatedScheduler scheduler, uint node)
         Pump();
     }
 
-    /// <summary>What it ordered before it froze comes in one burst.</summary>
+    /// <summary>Resumes the engine and delivers the queued events in one burst.</summary>
     public void Thaw()
     {
         IsFrozen = false;
         Pump();
     }
 
-    /// <summary>What waited is lost, with the engine or with its program.</summary>
+    /// <summary>Discards the queued events, when the engine or its daemon exits.</summary>
     public void Forget() => _inbox.Clear();
 
     private void Pump()
@@ -93,23 +96,23 @@ internal sealed class SimulatedEngine(SimulatedScheduler scheduler, uint node)
     }
 }
 
-/// <summary>Engines that pass one token around: one order of messages.</summary>
+/// <summary>A simulated Totem ring: a set of corosync engines that deliver messages in one agreed order.</summary>
 internal sealed class SimulatedRing(RingId id, ValueList<uint> nodes)
 {
     public RingId Id => id;
 
     public ValueList<uint> Nodes => nodes;
 
-    /// <summary>Processes in the group as this ring's members see it.</summary>
+    /// <summary>The members of the process group (CPG), as seen on this ring.</summary>
     public SortedSet<LinkMember> Group { get; } = [];
 
-    /// <summary>Ordered next: a message, or a change of the group.</summary>
+    /// <summary>Messages and group changes that are waiting to be ordered.</summary>
     public Queue<(LinkMember Sender, ReadOnlyMemory<byte> Bytes, Action? Change)> Queue { get; } = new();
 
     public bool IsBroken { get; set; }
 
     public bool IsPumping { get; set; }
 
-    /// <summary>Services are getting in step: no message is taken before this time.</summary>
+    /// <summary>The ring rejects messages until this time, while corosync's services synchronize.</summary>
     public TimeSpan SyncUntil { get; set; }
 }

@@ -2,7 +2,7 @@ using Ha.Actors.Messaging;
 
 namespace Ha.Simulation.Engine;
 
-/// <summary>One program's connection to the simulated engine of its host.</summary>
+/// <summary>One daemon's connection to the simulated engine on its host.</summary>
 public sealed class SimulatedLink : IClusterLink
 {
     private readonly ISimulatedNetwork _network;
@@ -15,7 +15,7 @@ public sealed class SimulatedLink : IClusterLink
         Name = name;
     }
 
-    /// <summary>This process in the group.</summary>
+    /// <summary>This daemon's identity in the process group.</summary>
     public LinkMember Self { get; }
 
     /// <summary>The node's name.</summary>

@@ -4,12 +4,12 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Engine;
 
-/// <summary>Akka.Cluster as an engine sees it: after a while two programs that reach each other know each other as
-/// members, each in its own time. It may forget one, and let it join again.</summary>
-/// <param name="random">All that is by chance here.</param>
-/// <param name="after">Does something later.</param>
-/// <param name="hears">Whether the first one hears the second.</param>
-/// <param name="tell">Tells an engine.</param>
+/// <summary>Simulates Akka.Cluster as the embedded engine sees it. Two daemons that can reach each other learn of each
+/// other as members, each after its own random delay. A member may be dropped and then rejoin.</summary>
+/// <param name="random">The source of all random choices.</param>
+/// <param name="after">Schedules a callback after a delay.</param>
+/// <param name="hears">Returns true if the first member receives packets from the second.</param>
+/// <param name="tell">Delivers an input to a member's engine.</param>
 internal sealed class SimulatedMembership(
     Random random, Action<TimeSpan, Action> after, Func<LinkMember, LinkMember, bool> hears,
     Action<LinkMember, ViewInput> tell)
@@ -21,7 +21,7 @@ internal sealed class SimulatedMembership(
 
     private readonly SortedDictionary<LinkMember, SortedSet<LinkMember>> _known = [];
 
-    /// <summary>Whether members are forgotten now and then.</summary>
+    /// <summary>Returns true if members should occasionally be dropped.</summary>
     public Func<bool> IsFaulty { get; init; } = static () => false;
 
     public void Start(LinkMember program)

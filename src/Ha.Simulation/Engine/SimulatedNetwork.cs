@@ -3,9 +3,9 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Engine;
 
-/// <summary>Corosync in a simulated world: one order of messages for each side of a split, views, quorum. It
-/// loses what the real one loses: when a ring breaks, a message may have reached a part of its members only, or its
-/// sender alone.</summary>
+/// <summary>Simulates corosync: totally ordered messages within each partition, membership and quorum. It loses
+/// messages as corosync does: when a ring breaks, a message may have reached only some members, or only its
+/// sender.</summary>
 public sealed class SimulatedNetwork : ISimulatedNetwork
 {
     private static readonly TimeSpan s_longestOrder = TimeSpan.FromMilliseconds(2);
@@ -19,7 +19,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
     private int _ringCount;
     private int _version;
 
-    /// <summary>A network whose engines are all off.</summary>
+    /// <summary>Creates a network in which all engines are stopped.</summary>
     public SimulatedNetwork(SimulatedScheduler scheduler, Random random, IReadOnlyList<string> names,
         EngineFaults faults, IReadOnlyList<int>? votes = null)
     {
@@ -33,7 +33,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
     /// <inheritdoc/>
     public EngineFaults Faults { get; set; }
 
-    /// <summary>How many rings there were.</summary>
+    /// <summary>The number of ring formations so far.</summary>
     public int RingCount => _ringCount;
 
     /// <inheritdoc/>
@@ -100,7 +100,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
     /// <inheritdoc/>
     public void PauseProgram(uint node, bool isPaused)
     {
-        // Corosync is another process.
+        // Corosync is a separate process, so suspending the daemon does not affect it.
     }
 
     /// <inheritdoc/>
@@ -139,7 +139,8 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
     public void Heal()
     {
         Faults = new EngineFaults { IsSameProcessId = Faults.IsSameProcessId };
-        // Where nothing was cut nothing moves: who counts on a new ring to put things right finds none.
+        // Form a new ring only if the network was really broken. An unneeded membership change would hide bugs from
+        // which the cluster recovers only on a new ring.
         var isWhole = _ghosts.Count == 0 && Array.TrueForAll(_engines, engine => engine is
             { Side: 0, IsMute: false, IsFrozen: false, IsUp: true, Ring.IsBroken: false });
         _ghosts.Clear();
@@ -245,7 +246,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
     {
         if (link.IsOpen)
         {
-            ring.Group.Add(link.Self); // Perhaps in the place of one that had the same process id.
+            ring.Group.Add(link.Self); // May replace a member that had the same process id.
             TellGroup(ring);
             var engine = Of(link.Self.NodeId);
             engine.Deliver(new LinkEvent.RingChanged(ring.Id, ring.Nodes), TimeSpan.Zero);
@@ -333,7 +334,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
     private TimeSpan Lag() =>
         Faults.LongestLag == TimeSpan.Zero ? TimeSpan.Zero : Faults.LongestLag * _random.NextDouble();
 
-    // The newest word on the membership wins: a ring forms when nothing has changed for the time that it takes.
+    // Each call supersedes the earlier ones: a ring forms only after the delay has passed with no further change.
     private void Reform(TimeSpan at, TimeSpan after)
     {
         var version = ++_version;
@@ -346,7 +347,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
         });
     }
 
-    // A node that hears and is not heard joins and is thrown out in turn.
+    // A node that can receive but not send alternately joins the ring and is expelled from it.
     private void Flap(uint node)
     {
         if (!Of(node).IsMute)
@@ -368,8 +369,8 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
         });
     }
 
-    // What was on its way is delivered by those that move together, up to where they got, perhaps with holes; the rest
-    // is lost. A sender may be the only one that sees its own message.
+    // Breaks all rings. Each partition delivers a random prefix of the messages in flight, possibly with gaps, and
+    // loses the rest. A sender may be the only node that receives its own message.
     private void Break()
     {
         foreach (var ring in _engines.Select(engine => engine.Ring).OfType<SimulatedRing>().Distinct().ToList())
@@ -448,7 +449,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
             engine.Unknown.Clear();
             if (isAborted && _random.Next(2) == 0)
             {
-                continue; // It breaks before this one has told its program.
+                continue; // The ring breaks before this member reports it to its daemon.
             }
 
             if (_random.Next(100) < Faults.UnknownDropPercent)
@@ -460,7 +461,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
         }
     }
 
-    // Group and quorum come by different ways: either may be first.
+    // Corosync reports group membership and quorum through separate services, so either may arrive first.
     private void Announce(SimulatedEngine engine, SimulatedRing ring, ValueList<LinkMember> members)
     {
         var quorum = QuorumOf(engine, ring);

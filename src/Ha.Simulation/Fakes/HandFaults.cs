@@ -2,65 +2,69 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Fakes;
 
-/// <summary>What agents of one host do wrong, by chance, in percent of their calls.</summary>
+/// <summary>How the resource agents on one host misbehave. Probabilities apply to each call.</summary>
 public sealed record AgentFaults
 {
-    /// <summary>Nothing.</summary>
+    /// <summary>No faults.</summary>
     public static AgentFaults None { get; } = new();
 
-    /// <summary>A start fails; half of those leave the thing running.</summary>
+    /// <summary>The percentage of starts and promotes that fail. Half of those take effect anyway.</summary>
     public int StartFailPercent { get; init; }
 
-    /// <summary>A stop fails, and the thing goes on.</summary>
+    /// <summary>The percentage of stops that fail and leave the resource running.</summary>
     public int StopFailPercent { get; init; }
 
-    /// <summary>A call does not end before its time-out; half of the starts have done their work all the
-    /// same.</summary>
+    /// <summary>The percentage of calls that time out. Half of the starts and promotes that time out take effect
+    /// anyway.</summary>
     public int HangPercent { get; init; }
 
-    /// <summary>A recurring monitor says that the thing is ill, in tenths of a percent.</summary>
+    /// <summary>How many recurring monitors per thousand report a running resource as failed.</summary>
     public int IllPerMille { get; init; }
 
-    /// <summary>A stop says that it stopped the thing, and did not.</summary>
+    /// <summary>The percentage of stops that report success but leave the resource running.</summary>
     public int LiePercent { get; init; }
 
-    /// <summary>A start says that it did, and nothing runs.</summary>
+    /// <summary>The percentage of starts that report success but start nothing.</summary>
     public int HollowPercent { get; init; }
 
-    /// <summary>Monitors of this resource say that it is ill; empty for none.</summary>
+    /// <summary>The ID of a resource whose monitors always fail while it runs; empty for none.</summary>
     public string Ill { get; init; } = "";
 
-    /// <summary>The agents of these resources cannot be run at all, as a file that is not executable.</summary>
+    /// <summary>The resources whose agents cannot be run at all, as if the file were not executable.</summary>
     public ValueList<string> Unrunnable { get; init; }
 
-    /// <summary>Calls that always hang until their time-out, and do nothing: "stop vip".</summary>
+    /// <summary>Operations that always time out and have no effect, each written as action and resource, such as "stop
+    /// vip".</summary>
     public ValueList<string> Hanging { get; init; }
 
-    /// <summary>The longest that a call takes that does not hang.</summary>
+    /// <summary>The maximum duration of a call that does not hang.</summary>
     public TimeSpan Longest { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The same for a recurring monitor, where that is longer.</summary>
+    /// <summary>The maximum duration of a recurring monitor, if greater than <see cref="Longest"/>.</summary>
     public TimeSpan LongestMonitor { get; init; }
 }
 
-/// <summary>What fencing does wrong, by chance.</summary>
+/// <summary>How fence agents and fence devices misbehave.</summary>
 public sealed record FencingFaults
 {
-    /// <summary>Nothing.</summary>
+    /// <summary>No faults.</summary>
     public static FencingFaults None { get; } = new();
 
-    /// <summary>In percent: the agent fails; a third of those have cut the power all the same.</summary>
+    /// <summary>The percentage of calls in which the fence agent reports failure. A third of those cut the power
+    /// anyway.</summary>
     public int FailPercent { get; init; }
 
-    /// <summary>The device cannot be reached: nothing is cut, and the agent says so after the delay.</summary>
+    /// <summary>True if the device is unreachable: the power is not cut, and the agent reports failure after
+    /// <see cref="Delay"/>.</summary>
     public bool IsDead { get; init; }
 
-    /// <summary>The device does nothing for so long.</summary>
+    /// <summary>The extra time before the device acts.</summary>
     public TimeSpan Delay { get; init; }
 
-    /// <summary>The agent reports so much later than the power is cut.</summary>
+    /// <summary>The maximum time between the power cut and the agent's report.</summary>
     public TimeSpan LateReport { get; init; }
 
-    /// <summary>The device carries out what it was told though whoever told it is gone.</summary>
+    /// <summary>True if the device completes a request even after the requesting daemon has died or canceled
+    /// it.</summary>
     public bool IsStubborn { get; init; }
 }

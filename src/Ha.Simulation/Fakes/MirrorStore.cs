@@ -2,9 +2,9 @@ using Ha.Actors.Replication;
 
 namespace Ha.Simulation.Fakes;
 
-/// <summary>The production store on real files, beside a simulated disk: it gets the same writes. A crash in the middle
-/// of one leaves the files as a disk may have them then: some of the sectors that were written, the last one torn.
-/// </summary>
+/// <summary>Runs the production SQLite log store on real files and gives it the same writes as a simulated disk. A
+/// crash during a write leaves the files as a real disk might: only some sectors written, and the last one
+/// torn.</summary>
 internal sealed class MirrorStore : IDisposable
 {
     private const int SectorBytes = 512;
@@ -30,10 +30,10 @@ internal sealed class MirrorStore : IDisposable
 
     private string[] Files => [LogPath, LogPath + "-wal"];
 
-    /// <summary>A write that is on disk.</summary>
+    /// <summary>Applies a write that completed on the simulated disk.</summary>
     public void Write(Func<ILogStore, Task> write) => Must.Hold(write(_store).IsCompletedSuccessfully);
 
-    /// <summary>An empty disk.</summary>
+    /// <summary>Deletes the files and opens an empty store.</summary>
     public void Forget()
     {
         _store.Dispose();
@@ -41,8 +41,8 @@ internal sealed class MirrorStore : IDisposable
         _store = New(out _);
     }
 
-    /// <summary>Power goes, perhaps during a write.</summary>
-    /// <returns>What is found afterwards.</returns>
+    /// <summary>Simulates a power loss, during <paramref name="write"/> if it is not null.</summary>
+    /// <returns>What the store finds when it is reopened.</returns>
     public LogOpening Crash(Func<ILogStore, Task>? write)
     {
         var left = Files.Select(Read).ToArray();
@@ -50,7 +50,8 @@ internal sealed class MirrorStore : IDisposable
         {
             Write(write);
             var whole = Files.Select(Read).ToArray();
-            // The log file is synced before the first page of it goes to the database.
+            // SQLite syncs the WAL before it checkpoints any page into the database, so only one of the two files can
+            // be torn.
             var isInLog = left[0].AsSpan().SequenceEqual(whole[0]) || _random.Next(2) == 0;
             left = isInLog ? [left[0], Torn(left[1], whole[1])] : [Torn(left[0], whole[0]), whole[1]];
         }
@@ -98,7 +99,8 @@ internal sealed class MirrorStore : IDisposable
         return bytes;
     }
 
-    // Sectors that differ came in their order up to some place, or any of them in any order.
+    // Simulates a partial write: the changed sectors reach the disk either in order up to a random point, or as a
+    // random subset.
     private byte[] Torn(byte[] before, byte[] after)
     {
         var bytes = new byte[Math.Max(before.Length, after.Length)];

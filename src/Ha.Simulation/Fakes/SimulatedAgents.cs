@@ -4,9 +4,8 @@ using Ha.Simulation.Invariants;
 
 namespace Ha.Simulation.Fakes;
 
-/// <summary>Agents of one program on one simulated host: resources exist as state of the world. An agent is a process
-/// of
-/// its own: it goes on while the program stands still.</summary>
+/// <summary>The simulated resource agents of one daemon on one host. Resources exist only as ground-truth state. Like
+/// real agent processes, calls continue while the daemon is suspended.</summary>
 internal sealed class SimulatedAgents(
     SimulatedScheduler scheduler, SimulatedHostTruth host, Random random, Func<AgentFaults> faults,
     IAgentWitness witness)
@@ -25,7 +24,8 @@ internal sealed class SimulatedAgents(
         witness.AgentBegins(host.Name, request);
         if (request.Agent.IsFencing)
         {
-            // A fencing device is only watched from a host, and from several at once without harm.
+            // Starting a fence device only means monitoring it from this host. Several hosts may do so at once, so it
+            // is not tracked in the ground truth.
             await scheduler.Delay(took);
             _ = request.Action == "stop" ? _devices.Remove(request.ResourceId)
                 : request.Action == "start" && _devices.Add(request.ResourceId);
@@ -141,7 +141,7 @@ internal sealed class SimulatedAgents(
     }
 }
 
-/// <summary>Whoever watches agents.</summary>
+/// <summary>Receives the activity of simulated resource agents, for the invariant checkers.</summary>
 internal interface IAgentWitness
 {
     void AgentBegins(string host, AgentRequest request);

@@ -3,8 +3,8 @@ using Ha.Actors.Replication;
 
 namespace Ha.Simulation.Fakes;
 
-/// <summary>A host's disk: what was synced survives a crash; what was on its way may, or may not. It can be slow, full,
-/// broken, and forget.</summary>
+/// <summary>A host's simulated log store. Synced writes survive a crash; a write in flight may or may not. The disk can
+/// be slow, full, failing or corrupted.</summary>
 public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, string host) : ILogStore
 {
     private LogSnapshot? _snapshot;
@@ -14,38 +14,39 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
     private int _boot;
     private bool _isOpen;
 
-    /// <summary>Whose it is.</summary>
+    /// <summary>The name of the host that owns the disk.</summary>
     public string Host => host;
 
-    /// <summary>What is on it beside entries.</summary>
+    /// <summary>The stored log metadata.</summary>
     public LogMeta Meta { get; private set; } = LogMeta.Empty;
 
-    /// <summary>Index of the last entry on it.</summary>
+    /// <summary>The index of the last stored log entry.</summary>
     public long LastIndex => _entries.IsEmpty ? _snapshot?.Index ?? 0 : _entries[^1].Index;
 
-    /// <summary>The longest that a sync takes.</summary>
+    /// <summary>The maximum duration of an fsync.</summary>
     public TimeSpan LongestSync { get; set; } = TimeSpan.FromMilliseconds(4);
 
-    /// <summary>Every write fails while this says why.</summary>
+    /// <summary>While not empty, every write and open fails with this message.</summary>
     public string Failure { get; set; } = "";
 
-    /// <summary>The next write fails, once.</summary>
+    /// <summary>If true, the next write fails and this flag is cleared.</summary>
     public bool FailsOnce { get; set; }
 
-    /// <summary>A bit was flipped that no opening has found yet.</summary>
+    /// <summary>True if the log is corrupted and has not been reopened since.</summary>
     public bool IsRotten { get; private set; }
 
-    /// <summary>Told of each change of what is durable: what was there, and what is; null after damage.</summary>
+    /// <summary>Called after each durable write with the old and the new metadata. The new metadata is null if a
+    /// corrupted log was discarded.</summary>
     public Action<LogMeta, LogMeta?>? OnStored { get; set; }
 
-    /// <summary>Told when the production store on real files has something else than this disk.</summary>
+    /// <summary>Called when the contents of the mirrored production store differ from this disk.</summary>
     public Action<string>? OnMismatch { get; set; }
 
-    /// <summary>The production store on real files, which gets the same writes; null in most runs.</summary>
+    /// <summary>The production store on real files, which receives the same writes; null in most runs.</summary>
     internal MirrorStore? Mirror { get; set; }
 
-    /// <summary>Power or program goes: a write on its way arrived as a whole or not at all (a torn page fails the
-    /// database's own checks, and its transaction with it).</summary>
+    /// <summary>Simulates a power loss or a daemon crash. A write in flight is applied completely or not at all,
+    /// because a torn page fails the database's checksums and rolls back its transaction.</summary>
     public void Crash()
     {
         var survives = random.Next(2) == 0;
@@ -71,7 +72,7 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
         && opened.Snapshot?.Index == _snapshot?.Index && opened.Snapshot?.Hash == _snapshot?.Hash
         && opened.Entries.SequenceEqual(_entries);
 
-    /// <summary>A bit flips in what is stored: the next opening finds it.</summary>
+    /// <summary>Flips one bit in a stored log entry. The next open detects the corruption.</summary>
     public void Rot()
     {
         if (_entries.IsEmpty)
@@ -86,7 +87,7 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
         _entries = _entries.SetItem(index, _entries[index] with { Change = bytes });
     }
 
-    /// <summary>What is on it, as an opening would find it now.</summary>
+    /// <summary>Returns what opening the store would find, without changing anything.</summary>
     public LogOpening Look()
     {
         var broken = ReplicaLog.FirstBroken(_snapshot?.Hash ?? LogHash.Zero, _snapshot?.Index ?? 0, _entries);
@@ -107,7 +108,7 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
         var opening = Look();
         if (opening is LogOpening.Damaged)
         {
-            // As the real store does: set aside, and begin with an empty one.
+            // Like the production store, discard the damaged log and start with an empty one.
             (_snapshot, _entries) = (null, []);
             Meta = LogMeta.Empty;
             IsRotten = false;

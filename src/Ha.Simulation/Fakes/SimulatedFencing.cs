@@ -2,7 +2,7 @@ using Ha.Resources.Agents;
 
 namespace Ha.Simulation.Fakes;
 
-/// <summary>Fence agents of one program: they reach the power of every host.</summary>
+/// <summary>The simulated fence agents of one daemon. They can switch the power of every host.</summary>
 internal sealed class SimulatedFencing(
     SimulatedScheduler scheduler, Random random, Func<FenceRequest, FencingFaults> faults, IPowerSwitch power,
         string host)
@@ -44,7 +44,7 @@ internal sealed class SimulatedFencing(
     }
 }
 
-/// <summary>The power of all hosts.</summary>
+/// <summary>Lets simulated fence agents switch the power of any host and report their progress.</summary>
 internal interface IPowerSwitch
 {
     void FencingBegins(string by, FenceRequest request);

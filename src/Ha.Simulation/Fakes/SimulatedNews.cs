@@ -3,15 +3,15 @@ using Ha.Actors.Execution;
 
 namespace Ha.Simulation.Fakes;
 
-/// <summary>What a host tells its program when a service ends by itself: as a rule at once, sometimes late or never,
-/// and sometimes that another one did, which is well.</summary>
+/// <summary>Simulates the notification that a daemon receives when a resource's process exits. It usually arrives
+/// immediately, but may be late, be lost, or name a healthy resource instead.</summary>
 internal sealed class SimulatedNews(SimulatedCluster cluster)
 {
     private static readonly TimeSpan s_latest = TimeSpan.FromSeconds(10);
 
     private readonly Random _random = cluster.Streams.Of("news");
 
-    /// <summary>A service has ended.</summary>
+    /// <summary>Reports that a resource's process has exited.</summary>
     public void Ended(SimulatedHost host, string resource)
     {
         switch (_random.Next(10))

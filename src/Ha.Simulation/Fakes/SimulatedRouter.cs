@@ -8,9 +8,9 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Simulation.Fakes;
 
-/// <summary>The real-time process of one virtual router on one simulated host, with the machine of production, and the
-/// program's care for it. It goes on while the program is gone; when the host stands still, the kernel keeps its
-/// address for the length of the lease.</summary>
+/// <summary>One virtual router on one simulated host: the VRRP process, which runs the production state machine, and
+/// the daemon's reconcile loop for it. The process keeps running when the daemon is down. If the host freezes, the
+/// kernel keeps the address until its lifetime (the lease) expires.</summary>
 internal sealed class SimulatedRouter
 {
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(2.5);
@@ -56,29 +56,31 @@ internal sealed class SimulatedRouter
 
     public bool IsActive => _state.Role == VirtualRouterRole.Active;
 
-    /// <summary>The process is there: same boot, not ended.</summary>
+    /// <summary>True if the process is running: it has not been stopped, and the host has not lost power since it
+    /// started.</summary>
     public bool IsThere => !IsEnded && Host.Truth.IsPowered && Host.Truth.Boots == _boot;
 
     public bool IsEnded { get; private set; }
 
-    /// <summary>Clients get an answer from it.</summary>
+    /// <summary>True if the virtual IP is installed and its lease has not expired, so clients reach this
+    /// host.</summary>
     public bool Holds => IsThere && _isInstalled && _all.Now - _movedAt < s_lease;
 
-    /// <summary>Ends it: it resigns.</summary>
+    /// <summary>Stops the process. An active router first sends an advertisement with priority 0.</summary>
     public void End()
     {
         Do(VirtualRouterEvent.Stop(resigns: true));
         IsEnded = true;
     }
 
-    /// <summary>A grant of a committed intent.</summary>
+    /// <summary>Allows the router to become active, after its promotion has been committed as an intent.</summary>
     public void Grant(ulong epoch)
     {
         (_epoch, _renewedAt, _isReported) = (epoch, _all.Now, true);
         Do(VirtualRouterEvent.Granted(epoch, Nanoseconds(_all.Now + _router.GrantLength)));
     }
 
-    /// <summary>An order of the policy engine.</summary>
+    /// <summary>Applies a promote or demote from the scheduler and discards any grant.</summary>
     public void Order(VirtualRouterEventKind kind)
     {
         _epoch = 0;
@@ -86,7 +88,7 @@ internal sealed class SimulatedRouter
         _isReported = true;
     }
 
-    /// <summary>An advert of another host.</summary>
+    /// <summary>Handles an advertisement from another host.</summary>
     public void Hear(in VrrpAdvert advert, VrrpAddress from)
     {
         if (IsThere && !_all.IsStill(Host))
@@ -149,7 +151,7 @@ internal sealed class SimulatedRouter
         }
     }
 
-    // A host that stands still wakes nobody.
+    // Timers do not fire on a frozen host, so check again later.
     private void Expire(long token)
     {
         if (token != _token || !IsThere)
@@ -166,7 +168,7 @@ internal sealed class SimulatedRouter
         Do(VirtualRouterEvent.TimerExpired);
     }
 
-    // The kernel's lease is renewed as long as the process moves.
+    // Renews the address lease in the kernel for as long as the process is running.
     private void Beat()
     {
         if (!IsThere)
@@ -180,7 +182,8 @@ internal sealed class SimulatedRouter
         }
         else if (!_all.IsStill(Host))
         {
-            // It slept for longer than the lease: its timers say so first.
+            // The host was frozen for longer than the lease. Let the state machine handle its expired timers before
+            // renewing.
             Do(VirtualRouterEvent.TimerExpired);
             _movedAt = _all.Now;
         }
@@ -207,7 +210,7 @@ internal sealed class SimulatedRouter
     {
         if (_program != Host.Program)
         {
-            // A new program finds the process, with its grant.
+            // A restarted daemon adopts the running process, including its grant.
             (_program, _isUnderWay, _activeAt) = (Host.Program, false, _all.Now);
             _epoch = IsFenced && IsActive ? _state.Epoch : 0;
             _isReported = IsActive;

@@ -4,7 +4,8 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Simulation.Fakes;
 
-/// <summary>Agents of one program on one simulated host, ha:virtual-router among them.</summary>
+/// <summary>Implements the ha:virtual-router agent for one simulated daemon, and passes all other requests to the
+/// wrapped agents.</summary>
 internal sealed class SimulatedRouterAgents(
     SimulatedRouters routers, SimulatedHost host, SimulatedScheduler scheduler, IResourceAgents others,
     IAgentWitness witness) : IResourceAgents

@@ -9,8 +9,8 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Simulation.Fakes;
 
-/// <summary>All virtual routers of a simulated cluster, and the LAN between them: hosts hear each other on it as their
-/// engines do. Checks S25: an address of class fenced is never on two hosts.</summary>
+/// <summary>All virtual routers of a simulated cluster and the LAN between them, which has the same partitions as the
+/// engine's network. Checks invariant S25: an address of class "fenced" is never on two hosts.</summary>
 internal sealed class SimulatedRouters(SimulatedCluster cluster)
 {
     private static readonly TimeSpan s_flight = TimeSpan.FromMilliseconds(1);
@@ -18,22 +18,23 @@ internal sealed class SimulatedRouters(SimulatedCluster cluster)
     private readonly List<SimulatedRouter> _routers = [];
     private long _number;
 
-    /// <summary>Tests only: a demotion or stop of a fenced router says that it is done, and nothing is done.</summary>
+    /// <summary>For tests only: if true, demoting or stopping a router of class "fenced" reports success but does
+    /// nothing.</summary>
     public bool ForgetsRelease { get; set; }
 
     public TimeSpan Now => cluster.Scheduler.Now;
 
     public DateTimeOffset WallClock => cluster.Scheduler.WallClock;
 
-    /// <summary>Hosts from which clients get an answer now.</summary>
+    /// <summary>Returns the hosts that currently hold the router's address.</summary>
     public IReadOnlyList<string> Holders(string id) =>
         [.. _routers.Where(router => router.Id == id && router.Holds).Select(router => router.Host.Name)];
 
-    /// <summary>The process of a resource on a host; null for none.</summary>
+    /// <summary>Returns the running router process for a resource on a host, or null.</summary>
     public SimulatedRouter? Find(SimulatedHost host, string id) =>
         _routers.Find(router => router.Host == host && router.Id == id && router.IsThere);
 
-    /// <summary>Starts one.</summary>
+    /// <summary>Starts a router process on a host.</summary>
     public void Start(SimulatedHost host, string id, ValueMap<string> parameters)
     {
         _routers.RemoveAll(router => !router.IsThere);
@@ -65,7 +66,7 @@ internal sealed class SimulatedRouters(SimulatedCluster cluster)
 
     public long NextNumber() => ++_number;
 
-    /// <summary>An advert flies to whoever can hear it.</summary>
+    /// <summary>Delivers an advertisement to every reachable peer of the same virtual router.</summary>
     public void Carry(SimulatedRouter from, VrrpAdvert advert)
     {
         var source = AddressOf(from.Host);
@@ -78,7 +79,8 @@ internal sealed class SimulatedRouters(SimulatedCluster cluster)
         }
     }
 
-    /// <summary>An address was set: is it the only one?</summary>
+    /// <summary>Called when a router installs its address. Reports a violation if a fenced address is also on another
+    /// host.</summary>
     public void Installed(SimulatedRouter router)
     {
         var holders = Holders(router.Id).Append(router.Host.Name).Distinct(StringComparer.Ordinal).ToList();

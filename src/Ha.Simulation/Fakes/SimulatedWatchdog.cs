@@ -2,18 +2,18 @@ using Ha.Resources.Watchdog;
 
 namespace Ha.Simulation.Fakes;
 
-/// <summary>The watchdog of one host: it restarts the host when nobody pats it in time, whatever became of the program.
-/// It keeps the record for the next program, too, as long as the host has power.</summary>
-/// <param name="scheduler">The world.</param>
-/// <param name="timeout">Its time.</param>
-/// <param name="bite">Restarts the host.</param>
+/// <summary>One host's hardware watchdog: it reboots the host unless it is fed in time, even if the daemon has died. It
+/// also stores the watchdog record for the next daemon, until the host loses power.</summary>
+/// <param name="scheduler">The simulation's event loop.</param>
+/// <param name="timeout">The watchdog timeout.</param>
+/// <param name="bite">Reboots the host.</param>
 internal sealed class SimulatedWatchdog(SimulatedScheduler scheduler, TimeSpan timeout, Action bite)
     : IWatchdog, IWatchdogRecord
 {
     private (TimeSpan Promise, TimeSpan HeardAt)? _record;
     private int _pats;
 
-    /// <summary>A program opens it, which begins its time.</summary>
+    /// <summary>Opens the device, which starts the countdown.</summary>
     public (IWatchdog Device, TimeSpan Timeout) Open()
     {
         Pat();
@@ -36,7 +36,7 @@ internal sealed class SimulatedWatchdog(SimulatedScheduler scheduler, TimeSpan t
     /// <inheritdoc/>
     public void Disarm() => _pats++;
 
-    /// <summary>Nothing is left of it but itself.</summary>
+    /// <summary>Cancels the countdown and erases the record.</summary>
     public void LosePower() => (_pats, _record) = (_pats + 1, null);
 
     /// <inheritdoc/>
@@ -53,6 +53,6 @@ internal sealed class SimulatedWatchdog(SimulatedScheduler scheduler, TimeSpan t
     /// <inheritdoc/>
     public void Dispose()
     {
-        // Its time goes on.
+        // Closing the device does not stop the countdown.
     }
 }

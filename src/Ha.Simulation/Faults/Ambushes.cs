@@ -5,9 +5,10 @@ using Ha.Simulation.Invariants;
 
 namespace Ha.Simulation.Faults;
 
-/// <summary>Faults that wait for the moment in which they are worst.</summary>
-/// <param name="cluster">The cluster.</param>
-/// <param name="strike">Makes a fault happen.</param>
+/// <summary>Faults that are armed in advance and fire on a cluster event, at the moment when they do the most
+/// harm.</summary>
+/// <param name="cluster">The cluster to observe.</param>
+/// <param name="strike">Injects a fault.</param>
 internal sealed class Ambushes(SimulatedCluster cluster, Action<Fault> strike) : Witness(cluster)
 {
     private static readonly FaultKind[] s_joins =
@@ -16,7 +17,7 @@ internal sealed class Ambushes(SimulatedCluster cluster, Action<Fault> strike) :
         FaultKind.Clog,
     ];
 
-    // All of them end the epoch, here or everywhere.
+    // Each of these ends the epoch, on one node or on all.
     private static readonly FaultKind[] s_turns = [FaultKind.ProgramKill, FaultKind.ProgramKill, FaultKind.EngineCrash];
 
     private readonly Queue<Fault> _joins = new();
@@ -27,7 +28,7 @@ internal sealed class Ambushes(SimulatedCluster cluster, Action<Fault> strike) :
     private int _members;
     private int _life;
 
-    /// <summary>Lies in wait.</summary>
+    /// <summary>Arms a fault.</summary>
     public void Set(Fault ambush) => (ambush.Kind switch
     {
         FaultKind.AmbushResult => _results,
@@ -36,7 +37,7 @@ internal sealed class Ambushes(SimulatedCluster cluster, Action<Fault> strike) :
         _ => _joins,
     }).Enqueue(ambush);
 
-    /// <summary>Nothing waits any more, and what was about to happen does not.</summary>
+    /// <summary>Disarms all faults, including those that have been triggered but have not fired yet.</summary>
     public void Clear()
     {
         _life++;
@@ -46,7 +47,7 @@ internal sealed class Ambushes(SimulatedCluster cluster, Action<Fault> strike) :
         _failures.Clear();
     }
 
-    /// <summary>An epoch has begun.</summary>
+    /// <summary>Called when an epoch begins. Triggers an armed fault if the membership has grown.</summary>
     public void OnEpoch(EpochState.Active epoch)
     {
         if (epoch.Members.Count > _members && _joins.TryDequeue(out var ambush))
@@ -64,7 +65,7 @@ internal sealed class Ambushes(SimulatedCluster cluster, Action<Fault> strike) :
 
     public override void ProgramEnded(SimulatedHost host) => _busy.RemoveWhere(busy => busy.Host == host.Name);
 
-    // Its result is what the program sends next.
+    // The daemon's next message will carry the operation's result, so drop that message at the other nodes.
     public override void AgentEnds(SimulatedHost host, AgentRequest request, AgentResult result)
     {
         _busy.Remove((host.Name, request.ResourceId));
@@ -102,7 +103,8 @@ internal sealed class Ambushes(SimulatedCluster cluster, Action<Fault> strike) :
         };
     }
 
-    // What was just intended has to wait until a monitor has ended.
+    // Triggers an armed fault when a start or promote has just been committed as an intent but must wait for a running
+    // operation, such as a monitor, on the same resource.
     private void Turn(SimulatedHost host, ReplicaEvent.Moved moved)
     {
         if (_turns.Count == 0 || !moved.Changes.Any(committed => committed is

@@ -2,8 +2,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Faults;
 
-/// <summary>Schedules whose faults wait for a moment that chance alone seldom meets. How often, how long and who is by
-/// chance.</summary>
+/// <summary>Builds fault schedules that aim at races which random faults rarely hit. The number of repetitions, the
+/// timing and the affected nodes are random.</summary>
 internal sealed class Coincidences
 {
     private readonly List<Fault> _faults = [];
@@ -17,10 +17,10 @@ internal sealed class Coincidences
         _at = TimeSpan.FromSeconds(random.Next(3));
     }
 
-    /// <summary>One schedule.</summary>
-    /// <param name="random">The seed's stream for it.</param>
-    /// <param name="hosts">How many hosts there are: two at least.</param>
-    /// <param name="hasStore">There is something to be promoted.</param>
+    /// <summary>Returns one schedule.</summary>
+    /// <param name="random">The seed's random stream for this schedule.</param>
+    /// <param name="hosts">The number of hosts; at least two.</param>
+    /// <param name="hasStore">True if the configuration has a promotable clone.</param>
     public static ValueList<Fault> Of(Random random, int hosts, bool hasStore)
     {
         var all = new Coincidences(random, hosts);
@@ -58,7 +58,7 @@ internal sealed class Coincidences
         }
     }
 
-    // The promoted role moves while monitors are slow, and an epoch ends while a promotion waits for one of them.
+    // Moves the promoted role while monitors are slow, and ends the epoch while the promotion waits for a monitor.
     private void Promote()
     {
         Add(FaultKind.AmbushTurn, 1, _random.Next(500));
@@ -67,7 +67,7 @@ internal sealed class Coincidences
         Wait(3000, 9000);
     }
 
-    // A node is fenced, and cut off in the moment in which it is back and has not spoken yet.
+    // A node is fenced, reboots, and fails again just as it rejoins, before it has sent anything.
     private void Return()
     {
         Add(FaultKind.Ambush, Anyone(), _random.Next(_random.Next(3) == 0 ? 20_000 : 3000));
@@ -77,7 +77,8 @@ internal sealed class Coincidences
         Wait(500, 5000);
     }
 
-    // Two that cannot see each other, and no device works; then one loses its engine, and with it what it had seen.
+    // Two nodes are partitioned and no fence device works. Then an engine crashes and loses its record of which nodes
+    // it has seen.
     private void Despair()
     {
         Add(FaultKind.FencingTrouble, 1, 100 + _random.Next(3000));
@@ -91,7 +92,7 @@ internal sealed class Coincidences
         Wait(1000, 9000);
     }
 
-    // Results get lost, and nothing else happens that would make anybody ask for them.
+    // Operation results are lost, and no later event would cause them to be sent again.
     private void Silence()
     {
         FaultKind[] kinds = [FaultKind.ResourceCrash, FaultKind.Move, FaultKind.TargetRole, FaultKind.Drain];
@@ -100,7 +101,7 @@ internal sealed class Coincidences
         Wait(500, 9000);
     }
 
-    // A stop fails, and when its node is about to be fenced for that, a person forgets it.
+    // A stop fails, and an administrator clears the failure just before the node is fenced for it.
     private void Forgive()
     {
         Add(FaultKind.StopsFail, 1, 0);

@@ -2,11 +2,11 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Faults;
 
-/// <summary>Programs and hosts that are stopped and started in order, as by people and upgrades: while agents there
-/// fail and hang, while hands are off, and while others are lost.</summary>
+/// <summary>Builds fault schedules of clean shutdowns and restarts of daemons and hosts, as during administration or
+/// upgrades. They overlap with failing or hanging agents, maintenance mode and the loss of other nodes.</summary>
 internal static class DepartureSchedule
 {
-    // What happens in the middle of it.
+    // Faults that may be injected while a shutdown is in progress.
     private static readonly FaultKind[] s_others =
     [
         FaultKind.ProgramKill, FaultKind.PowerLoss, FaultKind.Split, FaultKind.EngineCrash, FaultKind.FencingTrouble,
@@ -16,9 +16,9 @@ internal static class DepartureSchedule
     private static readonly FaultKind[] s_repairs =
         [FaultKind.AgentsWell, FaultKind.TakeBack, FaultKind.Unsplit, FaultKind.FencingWell, FaultKind.PowerOn];
 
-    /// <summary>One schedule.</summary>
-    /// <param name="random">The seed's stream for it.</param>
-    /// <param name="hosts">How many hosts there are.</param>
+    /// <summary>Returns one schedule.</summary>
+    /// <param name="random">The seed's random stream for this schedule.</param>
+    /// <param name="hosts">The number of hosts.</param>
     public static ValueList<Fault> Of(Random random, int hosts)
     {
         var faults = new List<Fault>();

@@ -1,40 +1,41 @@
 namespace Ha.Simulation.Faults;
 
-/// <summary>What can go wrong, or be asked for, in the middle of everything.</summary>
+/// <summary>The failures, repairs and administrator requests that a simulation can inject. Amount and Salt refer to the
+/// properties of <see cref="Fault"/>.</summary>
 public enum FaultKind
 {
-    /// <summary>A host loses power; after Amount ms (0 for not at all) it comes back.</summary>
+    /// <summary>A host loses power and boots again after Amount ms; 0 leaves it off.</summary>
     PowerLoss,
 
-    /// <summary>A host is switched on.</summary>
+    /// <summary>A host is powered on.</summary>
     PowerOn,
 
-    /// <summary>The program is killed, and starts again after Amount ms.</summary>
+    /// <summary>The daemon is killed and restarts after Amount ms.</summary>
     ProgramKill,
 
-    /// <summary>The program stands still for Amount ms.</summary>
+    /// <summary>The daemon is suspended for Amount ms.</summary>
     ProgramPause,
 
-    /// <summary>The whole host stands still for Amount ms; then a burst of old messages.</summary>
+    /// <summary>The whole host is suspended for Amount ms and then receives a burst of old messages.</summary>
     HostPause,
 
     /// <summary>The wall clock jumps by Amount seconds.</summary>
     ClockJump,
 
-    /// <summary>Nodes are put on sides (Salt says which), two or three; with an Amount the node is alone on its side.
-    /// </summary>
+    /// <summary>The network splits into two or three partitions chosen by Salt. If Amount is positive, the node is
+    /// isolated from all others instead.</summary>
     Split,
 
-    /// <summary>All nodes hear each other again.</summary>
+    /// <summary>The network partition heals.</summary>
     Unsplit,
 
-    /// <summary>A one-way cut for Amount ms: the ring flaps.</summary>
+    /// <summary>A node's outgoing packets are lost for Amount ms, which makes the ring flap.</summary>
     OneWayCut,
 
-    /// <summary>The engine dies under a living program, and is back after Amount ms.</summary>
+    /// <summary>The cluster engine crashes while the daemon keeps running, and restarts after Amount ms.</summary>
     EngineCrash,
 
-    /// <summary>The engine takes no messages of a node for Amount ms.</summary>
+    /// <summary>The engine rejects a node's outgoing messages for Amount ms.</summary>
     Clog,
 
     /// <summary>The next write to a disk fails.</summary>
@@ -43,110 +44,115 @@ public enum FaultKind
     /// <summary>A disk is full for Amount ms.</summary>
     DiskFull,
 
-    /// <summary>Syncs take up to Amount ms from now on.</summary>
+    /// <summary>From this point on, an fsync takes up to Amount ms.</summary>
     DiskSlow,
 
-    /// <summary>A bit flips on a disk, and its host loses power.</summary>
+    /// <summary>A host loses power and a bit flips in its stored log.</summary>
     BitRot,
 
-    /// <summary>Agents of a host fail, hang and lie from now on (Salt says how).</summary>
+    /// <summary>A host's resource agents begin to fail, hang and report false results, at rates chosen by
+    /// Salt.</summary>
     AgentTrouble,
 
-    /// <summary>Agents of all hosts are well again.</summary>
+    /// <summary>The resource agents on all hosts work normally again.</summary>
     AgentsWell,
 
-    /// <summary>What runs on a host dies by itself, one of it.</summary>
+    /// <summary>One of the resources that run on a host crashes.</summary>
     ResourceCrash,
 
-    /// <summary>Fencing fails, is slow or reports late from now on (Salt says how); with an Amount no device works, and
-    /// each says so after so many ms.</summary>
+    /// <summary>Fencing begins to fail, be slow or report late, as chosen by Salt. If Amount is positive, all fence
+    /// devices are unreachable and report failure after Amount ms.</summary>
     FencingTrouble,
 
-    /// <summary>Fencing is well again.</summary>
+    /// <summary>Fencing works normally again.</summary>
     FencingWell,
 
-    /// <summary>A person sets a property at one node, or a script there sets Amount of them.</summary>
+    /// <summary>An administrator sets one cluster property through a node, or Amount properties in a burst.</summary>
     AddProperty,
 
-    /// <summary>Persons set Amount properties at every node at once.</summary>
+    /// <summary>Administrators set Amount cluster properties through every node at the same time.</summary>
     AddEverywhere,
 
-    /// <summary>A person drains a node, or takes it back.</summary>
+    /// <summary>An administrator drains or undrains a node.</summary>
     Drain,
 
-    /// <summary>A person stops a resource, or starts it again.</summary>
+    /// <summary>An administrator stops or starts a resource.</summary>
     TargetRole,
 
-    /// <summary>A person moves a resource.</summary>
+    /// <summary>An administrator moves a resource.</summary>
     Move,
 
-    /// <summary>A person takes all hands off, or puts them on again.</summary>
+    /// <summary>An administrator enters or leaves maintenance mode.</summary>
     Maintenance,
 
-    /// <summary>A person forgets failures.</summary>
+    /// <summary>An administrator clears failures.</summary>
     Cleanup,
 
-    /// <summary>A person brings a new configuration, sometimes with an old revision.</summary>
+    /// <summary>An administrator applies a new configuration, sometimes based on a stale revision.</summary>
     Configure,
 
-    /// <summary>A person vouches that a host without power is off.</summary>
+    /// <summary>An administrator manually confirms that a powered-off host is off.</summary>
     ConfirmOff,
 
-    /// <summary>A person has a node fenced.</summary>
+    /// <summary>An administrator requests fencing of a node.</summary>
     FenceNode,
 
-    /// <summary>The last node receives another entry than was sent: memory changed under the checksums.</summary>
+    /// <summary>The last node receives a different log entry than was sent, as after memory corruption that checksums
+    /// cannot detect.</summary>
     Alter,
 
-    /// <summary>A node does not get the next messages of one other node, as of one that its engine does not know; with
-    /// an Amount it misses up to so many of each of the others.</summary>
+    /// <summary>A node misses the next messages from one other node, as when corosync does not know the sender yet. If
+    /// Amount is positive, it misses up to that many from every other node.</summary>
     Skip,
 
-    /// <summary>Persons take back what they asked for: maintenance, drained nodes, stopped resources.</summary>
+    /// <summary>Administrators undo their requests: maintenance mode, drained nodes and stopped resources.</summary>
     TakeBack,
 
-    /// <summary>The next epoch in which a node joins is met by a fault (Salt says which) Amount microseconds after it
-    /// has begun.</summary>
+    /// <summary>Arms a fault, chosen by Salt, that fires Amount microseconds after the start of the next epoch in which
+    /// a node joins.</summary>
     Ambush,
 
-    /// <summary>When an operation ends, its node's next messages reach nobody else.</summary>
+    /// <summary>Arms a fault: when the next non-recurring operation completes, the other nodes miss the next messages
+    /// from its node.</summary>
     AmbushResult,
 
-    /// <summary>When something that was to start or to be promoted has to wait for its turn, the epoch ends Amount ms
-    /// later (Salt says how).</summary>
+    /// <summary>Arms a fault: when a start or promote has to wait for another operation on the same resource, the epoch
+    /// ends Amount ms later, in a way chosen by Salt.</summary>
     AmbushTurn,
 
-    /// <summary>When it is known that a stop has failed, for which its node is to be fenced, a person forgets failures
-    /// Amount microseconds later.</summary>
+    /// <summary>Arms a cleanup: Amount microseconds after a failed stop is committed, which calls for fencing, an
+    /// administrator clears failures.</summary>
     AmbushFailure,
 
-    /// <summary>Stops fail on all hosts from now on.</summary>
+    /// <summary>From this point on, stop operations fail on all hosts.</summary>
     StopsFail,
 
-    /// <summary>Recurring monitors of all hosts take up to Amount ms from now on.</summary>
+    /// <summary>From this point on, recurring monitors take up to Amount ms on all hosts.</summary>
     MonitorsSlow,
 
-    /// <summary>A program is told to end: what runs there goes elsewhere first. It starts again Amount ms later, or,
-    /// with none, its host shuts down with it, and boots.</summary>
+    /// <summary>The daemon shuts down cleanly, moving its resources away first, and starts again Amount ms later. If
+    /// Amount is 0, the host reboots.</summary>
     Leave,
 
-    /// <summary>A program is told to end and to come back at once, as by an upgrade, which takes Amount ms.</summary>
+    /// <summary>The daemon restarts without moving its resources, as during an upgrade, and is down for Amount
+    /// ms.</summary>
     Restart,
 }
 
-/// <summary>One fault of a run. The same fault does the same whatever else is left out.</summary>
-/// <param name="At">When, from the beginning of the faults on.</param>
-/// <param name="Kind">What.</param>
-/// <param name="Node">Number of the host, from 1 on.</param>
-/// <param name="Amount">How much, as the kind says.</param>
-/// <param name="Salt">Seed of whatever is chosen inside.</param>
+/// <summary>One fault of a run. It carries its own random seed, so removing other faults from the schedule does not
+/// change its random choices.</summary>
+/// <param name="At">The time of injection, relative to the start of the fault phase.</param>
+/// <param name="Kind">The kind of fault.</param>
+/// <param name="Node">The node ID of the affected host, starting at 1.</param>
+/// <param name="Amount">A duration or count whose meaning depends on the kind.</param>
+/// <param name="Salt">The seed for the fault's own random choices.</param>
 public sealed record Fault(TimeSpan At, FaultKind Kind, int Node, int Amount, int Salt)
 {
-    /// <summary>It breaks nothing, and ends what others broke.</summary>
+    /// <summary>True if this entry repairs earlier faults instead of causing a failure.</summary>
     public bool IsRepair => Kind is FaultKind.PowerOn or FaultKind.Unsplit or FaultKind.AgentsWell
         or FaultKind.FencingWell or FaultKind.TakeBack || (Kind == FaultKind.DiskSlow && Amount <= HealthySyncMs);
 
-    /// <summary>A disk whose syncs take no longer is well.</summary>
+    /// <summary>The longest fsync, in milliseconds, of a healthy disk.</summary>
     internal const int HealthySyncMs = 4;
 
     /// <inheritdoc/>

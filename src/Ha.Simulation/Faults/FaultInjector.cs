@@ -4,7 +4,7 @@ using Ha.Simulation.Invariants;
 
 namespace Ha.Simulation.Faults;
 
-/// <summary>Makes faults happen in a cluster, and ends them all.</summary>
+/// <summary>Injects faults into a simulated cluster, and ends them all when the fault phase is over.</summary>
 internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Configuration> reconfigure)
 {
     private static readonly string[] s_resources =
@@ -14,10 +14,11 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
 
     private int _requests;
 
-    /// <summary>Faults that wait for their moment; somebody must let them see what happens.</summary>
+    /// <summary>The faults that fire on cluster events. The owner must register this object as an observer of the
+    /// cluster.</summary>
     public Ambushes Ambushes => field ??= new Ambushes(cluster, Strike);
 
-    /// <summary>How many faults really changed something.</summary>
+    /// <summary>The number of faults injected so far.</summary>
     public int Injected { get; private set; }
 
     public void Inject(Fault fault)
@@ -29,7 +30,8 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
         Strike(fault);
     }
 
-    /// <summary>All that can be healed is healed: power, wires, engines, disks, agents, devices.</summary>
+    /// <summary>Ends all faults: restores power, network, engines, disks, clocks, resource agents and fence
+    /// devices.</summary>
     public void Heal()
     {
         cluster.Tell("", "all faults end");
@@ -155,7 +157,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
                 After(TimeSpan.FromSeconds(2), () => OnAgain(host, boots));
                 return true;
             case FaultKind.Alter when cluster.Hosts.Count() < 3:
-                return true; // Nobody could say which of two is right.
+                return true; // With two nodes, no majority can decide which state is correct.
             case FaultKind.Alter:
                 cluster.IsAltered = true;
                 cluster.Network.Alter(cluster.Hosts.Last().Number);
@@ -246,7 +248,8 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
                 break;
             case FaultKind.ConfirmOff when !host.Truth.IsPowered && cluster.Hosts.FirstOrDefault(other =>
                 other.View is { IsActive: true }) is { } asked:
-                // The host stays off until the cluster has the word of it: a person does not switch it on meanwhile.
+                // The host is assumed to stay off until the confirmation is committed; an administrator would not power
+                // it on in between.
                 Propose(asked.Name, new CibChange.ConfirmOff(name, "alice", "looked at it", Seconds));
                 break;
             case FaultKind.FenceNode:
@@ -263,8 +266,8 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
         }
     }
 
-    /// <summary>What persons asked for in the middle of everything is taken back, so that everything is wanted.
-    /// </summary>
+    /// <summary>Returns the changes that undo maintenance mode, drains and target roles, so that all resources should
+    /// run again.</summary>
     public IEnumerable<CibChange> TakenBack() =>
     [
         new CibChange.SetProperty("maintenance-mode", null, ""),
@@ -272,7 +275,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
         .. s_resources.Select(id => new CibChange.SetMeta(id, "target-role", null, "")),
     ];
 
-    /// <summary>A salt with which a person means this resource.</summary>
+    /// <summary>Returns a salt that makes an administrator request, such as a move, pick the given resource.</summary>
     public static int SaltOf(Random random, string resource)
     {
         var salt = random.Next(1_000_000);
@@ -327,15 +330,17 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
         }
     }
 
-    // Acknowledged changes survive as long as a majority of the disks that have them does.
+    // Returns true if this disk can be corrupted without losing acknowledged changes, which survive as long as a
+    // majority of the disks hold them.
     private bool MayRot(SimulatedHost host)
     {
         var log = cluster.Witnesses.OfType<LogWitness>().First();
         var whole = cluster.Hosts.Count(other => other != host && !other.Disk.IsRotten
             && other.Disk.Meta.LogEpoch >= log.LastEpoch && other.Disk.LastIndex >= log.AcknowledgedIndex);
 
-        // One that lost its disk does not count, so every majority of the others has one that knows all: an odd number
-        // of nodes cannot part into halves that count on fencing.
+        // The first lost disk is also safe: its node has no vote, so every majority of the other nodes includes one
+        // with the complete log. This requires an odd node count, because with an even count half of the nodes can form
+        // an epoch by fencing the rest.
         var isFirst = cluster.Hosts.All(other => other == host
             || (!other.Disk.IsRotten && other.Disk.Meta.LogEpoch > 0));
         return whole > cluster.Hosts.Count() / 2

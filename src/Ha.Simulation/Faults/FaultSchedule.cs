@@ -2,16 +2,15 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Faults;
 
-/// <summary>The faults of a seed, made before the run: a swarm, in which each seed has only some kinds of faults, so
-/// that
-/// rare ones are not drowned by common ones.</summary>
+/// <summary>Generates a seed's fault schedule before the run. It uses swarm testing: each seed enables only some kinds
+/// of faults, so that common kinds do not mask rare ones.</summary>
 public static class FaultSchedule
 {
-    /// <summary>From this seed on faults end early, so that many more clusters fit into the same time: what goes wrong
-    /// mostly does so after the first few. None of the seeds before it changes.</summary>
+    /// <summary>Seeds from this number on are "brief": their faults end early, so many more runs fit into the same
+    /// time. Most bugs appear after the first few faults. Lower seeds keep their full schedules.</summary>
     public const int FirstBriefSeed = 10_000;
 
-    // Nodes that are cut off, boot alone and lose their engine while they wait for fencing that does not succeed.
+    // Nodes are isolated, boot alone and lose their engine while they wait for fencing that keeps failing.
     private static readonly FaultKind[] s_lonely =
     [
         FaultKind.Split, FaultKind.Split, FaultKind.Unsplit, FaultKind.EngineCrash, FaultKind.PowerLoss,
@@ -19,21 +18,21 @@ public static class FaultSchedule
         FaultKind.FencingWell, FaultKind.AddProperty, FaultKind.DiskError, FaultKind.ClockJump, FaultKind.Clog,
     ];
 
-    // Epochs that form anew under the same ring, without one that stands still and goes on by what it knew.
+    // New epochs form within the same ring and exclude a suspended daemon, which then resumes with stale state.
     private static readonly FaultKind[] s_stalls =
     [
         FaultKind.ProgramPause, FaultKind.ProgramPause, FaultKind.Skip, FaultKind.Skip, FaultKind.AddEverywhere,
         FaultKind.AddEverywhere, FaultKind.Clog, FaultKind.Alter,
     ];
 
-    // Disks that lose everything while others are away.
+    // Disks lose their contents while other nodes are down.
     private static readonly FaultKind[] s_losses =
     [
         FaultKind.PowerLoss, FaultKind.PowerLoss, FaultKind.PowerOn, FaultKind.BitRot, FaultKind.BitRot,
         FaultKind.AddEverywhere, FaultKind.AddProperty, FaultKind.Split, FaultKind.Unsplit, FaultKind.DiskError,
     ];
 
-    // Clocks that are wrong while something fails.
+    // Clocks jump while resources and nodes fail.
     private static readonly FaultKind[] s_clocks =
     [
         FaultKind.ClockJump, FaultKind.ClockJump, FaultKind.ClockJump, FaultKind.AgentTrouble, FaultKind.AgentTrouble,
@@ -41,7 +40,7 @@ public static class FaultSchedule
         FaultKind.PowerLoss, FaultKind.Split, FaultKind.Unsplit,
     ];
 
-    // Persons who put things right while programs are away.
+    // Administrators intervene while daemons are down.
     private static readonly FaultKind[] s_hands =
     [
         FaultKind.ProgramKill, FaultKind.ProgramKill, FaultKind.ProgramKill, FaultKind.Cleanup, FaultKind.Cleanup,
@@ -49,21 +48,22 @@ public static class FaultSchedule
         FaultKind.ResourceCrash, FaultKind.AgentTrouble, FaultKind.AgentsWell,
     ];
 
-    // Nodes that are fenced, come back, and are lost again before they have spoken.
+    // Nodes are fenced, rejoin, and fail again before they have sent anything.
     private static readonly FaultKind[] s_returns =
     [
         FaultKind.Ambush, FaultKind.Ambush, FaultKind.Ambush, FaultKind.FenceNode, FaultKind.FenceNode,
         FaultKind.PowerLoss, FaultKind.Unsplit, FaultKind.Unsplit, FaultKind.AddEverywhere, FaultKind.DiskSlow,
     ];
 
-    /// <summary>The faults of a seed in the order of their times.</summary>
+    /// <summary>Returns a seed's faults in time order.</summary>
     /// <param name="seed">The seed.</param>
-    /// <param name="streams">Its random numbers.</param>
-    /// <param name="hosts">How many hosts there are.</param>
-    /// <param name="hasStore">There is something to be promoted.</param>
+    /// <param name="streams">The seed's random streams.</param>
+    /// <param name="hosts">The number of hosts.</param>
+    /// <param name="hasStore">True if the configuration has a promotable clone.</param>
     public static ValueList<Fault> Of(int seed, SeedStreams streams, int hosts, bool hasStore)
     {
-        // None of the seeds that are pinned is one of those with schedules of their own.
+        // These remainders are chosen so that no seed that is pinned in a regression test gets one of the special
+        // schedules.
         var all = seed % 13 is 7 or 9 && hosts > 1 ? Coincidences.Of(streams.Of("scripts"), hosts, hasStore)
             : IsOfDepartures(seed) ? DepartureSchedule.Of(streams.Of("departures"), hosts)
             : Of(streams.Of("faults"), hosts);
@@ -76,7 +76,7 @@ public static class FaultSchedule
         return all.Where(fault => fault.At < end).ToValueList();
     }
 
-    /// <summary>True for seeds in which programs are stopped and started in order.</summary>
+    /// <summary>Returns true if the seed's schedule consists of clean shutdowns and restarts.</summary>
     public static bool IsOfDepartures(int seed) => seed >= FirstBriefSeed && seed % 13 is 1 or 5 or 8;
 
     private static ValueList<Fault> Of(Random random, int hosts)
@@ -116,13 +116,13 @@ public static class FaultSchedule
         var at = TimeSpan.Zero;
         while (at < length && faults.Count < 60)
         {
-            // Half of the gaps are so short that one fault falls into what the one before set going.
+            // Half of the gaps are so short that a fault hits while the cluster is still reacting to the previous one.
             at += TimeSpan.FromMilliseconds(random.Next(2) == 0 ? random.Next(500) : random.Next(12_000));
             var kind = chosen[random.Next(chosen.Count)];
             faults.Add(new Fault(at, kind, 1 + random.Next(hosts), AmountOf(kind, random), random.Next(1_000_000)));
             if (kind == FaultKind.Split && random.Next(2) == 0)
             {
-                // A split is worst in the middle of something.
+                // A partition does the most harm while changes are in flight, so submit some just before it.
                 faults.Insert(faults.Count - 1, new Fault(
                     at - TimeSpan.FromMicroseconds(random.Next(8000)), FaultKind.AddEverywhere, 1, random.Next(4),
                     random.Next(1_000_000)));
@@ -132,7 +132,8 @@ public static class FaultSchedule
         return faults.OrderBy(fault => fault.At).ToValueList();
     }
 
-    // Views that break in the middle of many changes and heal when the other side has just formed: where logs part.
+    // The network splits during a burst of changes and heals just after the other side has formed an epoch. This is
+    // when logs diverge.
     private static ValueList<Fault> Races(Random random, int hosts)
     {
         var faults = new List<Fault>();
@@ -147,7 +148,8 @@ public static class FaultSchedule
             at += TimeSpan.FromMilliseconds(random.Next(random.Next(2) == 0 ? 1500 : 12_000));
             if (random.Next(2) == 0)
             {
-                // All of it is asked for where it is lost: the others have little to do, and a shorter log.
+                // Submit all changes on the node that is about to be isolated, so that the other nodes end up with a
+                // shorter log.
                 var node = random.Next(2) == 0 ? 1 : 1 + random.Next(hosts);
                 faults.Add(new Fault(at, FaultKind.AddProperty, node, 10 + random.Next(50), 0));
                 at += TimeSpan.FromMicroseconds(random.Next(10_000));

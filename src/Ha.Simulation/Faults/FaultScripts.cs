@@ -2,12 +2,12 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Faults;
 
-/// <summary>Faults that are worst in one order: chance alone would seldom find it. When, how long and who is by chance.
-/// </summary>
+/// <summary>Builds fault sequences that are harmful only in one specific order, which random schedules rarely produce.
+/// The timing and the affected nodes are random.</summary>
 internal static class FaultScripts
 {
-    /// <summary>Nodes that take turns: who was away comes back when one of those that know more has lost its disk, and
-    /// the others of them are away.</summary>
+    /// <summary>A minority of the nodes misses some changes. It comes back when one up-to-date node has lost its disk
+    /// and the other up-to-date nodes are down.</summary>
     public static ValueList<Fault> Relay(Random random, int hosts)
     {
         var faults = new List<Fault>();
@@ -41,8 +41,8 @@ internal static class FaultScripts
             faults.Add(new Fault(at, kind, node, amount, random.Next(1_000_000)));
     }
 
-    /// <summary>The engine takes no more of a node's messages in the middle of many changes, while another one has
-    /// missed some: the others go on, and then all that was held up arrives.</summary>
+    /// <summary>The engine blocks a node's messages during a burst of changes, while another node has missed some
+    /// messages. The others continue, and then the delayed messages all arrive.</summary>
     public static ValueList<Fault> Stall(Random random, int hosts)
     {
         var faults = new List<Fault>();

@@ -2,18 +2,18 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Faults;
 
-/// <summary>The faults of a long life: the same kinds as in a short one, further apart. Incidents come minutes to hours
-/// after each other, some into the middle of the one before; each is one to four faults, and whoever is called mends
-/// what does not mend itself, sooner or later.</summary>
+/// <summary>Generates the faults of a long run: the same kinds as in a short run, but further apart. Incidents of one
+/// to four faults occur minutes to hours apart and sometimes overlap. After each incident, a simulated administrator
+/// eventually repairs what does not recover by itself.</summary>
 public static class LifeSchedule
 {
     private static readonly FaultKind[] s_kinds =
         [.. Enum.GetValues<FaultKind>().Where(kind => !new Fault(default, kind, 1, 1000, 0).IsRepair)];
 
-    /// <summary>The faults in the order of their times.</summary>
-    /// <param name="random">The seed's stream for it.</param>
-    /// <param name="hosts">How many hosts there are.</param>
-    /// <param name="length">How long the life is.</param>
+    /// <summary>Returns the faults in time order.</summary>
+    /// <param name="random">The seed's random stream for this schedule.</param>
+    /// <param name="hosts">The number of hosts.</param>
+    /// <param name="length">The simulated duration of the run.</param>
     public static ValueList<Fault> Of(Random random, int hosts, TimeSpan length)
     {
         var faults = new List<Fault>();
@@ -51,7 +51,7 @@ public static class LifeSchedule
             faults.Add(new Fault(at, FaultKind.DiskSlow, node, Fault.HealthySyncMs, 0));
         }
 
-        // Nobody forgets that for longer than it takes until all have power again.
+        // Undo the administrator requests a minute later, when all hosts have booted again.
         faults.Add(new Fault(at + TimeSpan.FromMinutes(1), FaultKind.TakeBack, 1 + (faults.Count % hosts), 0, 0));
     }
 }

@@ -2,16 +2,16 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Faults;
 
-/// <summary>Makes the list of faults of a failed run as short as it gets while the run still fails in the same way: by
-/// leaving out ever smaller parts.</summary>
+/// <summary>Minimizes the fault schedule of a failed run by removing ever smaller chunks, as long as the run still
+/// fails in the same way (delta debugging).</summary>
 public static class ScheduleShrinker
 {
-    /// <summary>A longer search says little more.</summary>
+    /// <summary>The maximum number of runs in one search; more runs rarely shorten the schedule further.</summary>
     public const int MostRuns = 200;
 
-    /// <summary>The shortest list that was found.</summary>
-    /// <param name="faults">Those of the failed run.</param>
-    /// <param name="fails">Runs with fewer; true when it fails in the same way.</param>
+    /// <summary>Returns the shortest failing schedule found.</summary>
+    /// <param name="faults">The schedule of the failed run.</param>
+    /// <param name="fails">Runs a shorter schedule and returns true if it fails in the same way.</param>
     public static ValueList<Fault> Shrink(ValueList<Fault> faults, Func<ValueList<Fault>, bool> fails)
     {
         var kept = faults;
@@ -44,10 +44,11 @@ public static class ScheduleShrinker
         return kept;
     }
 
-    /// <summary>A failed seed with as few faults as fail in the same way.</summary>
+    /// <summary>Returns a run of the same seed with a minimized schedule that violates the same invariant, or the
+    /// original run if the failure does not reproduce.</summary>
     public static SeedRun Shrink(SeedRun failed)
     {
-        // What follows the number of the invariant tells times and names, which differ.
+        // Compare only the invariant's number. The rest of the message contains times and names, which vary.
         var number = failed.Problem.Split(':')[0];
         bool Fails(ValueList<Fault> faults) =>
             ProblemOf(failed.Seed, faults).Split(':')[0] == number;

@@ -3,13 +3,14 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Invariants;
 
-/// <summary>What askers were told is what happened, in an order that fits time: S11, S27, L3.</summary>
+/// <summary>Checks the replies to change requests: they are linearizable (invariant S11), final (S27) and arrive by
+/// their deadline (L3).</summary>
 internal sealed class AnswerWitness(SimulatedCluster cluster) : Witness(cluster)
 {
     private readonly Dictionary<string, Question> _questions = new(StringComparer.Ordinal);
     private readonly HashSet<string> _effective = new(StringComparer.Ordinal);
 
-    // Highest index that was acknowledged, by the time at which it was: both grow.
+    // The highest acknowledged log index at the time of each reply. Both values only increase along the list.
     private readonly List<(TimeSpan At, long Index)> _answers = [];
 
     public override void Asked(SimulatedHost host, string requestId, CibChange change, TimeSpan deadline) =>
@@ -68,9 +69,8 @@ internal sealed class AnswerWitness(SimulatedCluster cluster) : Witness(cluster)
         }
     }
 
-    // All writes have one order, that of the log. It fits time when what was acknowledged before a question was asked
-    // has
-    // a lower place.
+    // The log orders all writes. That order is linearizable if every write that was acknowledged before this request
+    // was made has a lower log index.
     private void CheckOrder(string requestId, Question question, ChangeOutcome.Ok ok)
     {
         var earlier = 0L;

@@ -5,11 +5,12 @@ using Ha.Resources.Agents;
 
 namespace Ha.Simulation.Invariants;
 
-/// <summary>Agents run only what the log intends, one at a time, and each result counts once: S4, S9, S14, S15, S17.
-/// </summary>
+/// <summary>Checks operation execution: agents run only committed intents, one operation at a time per resource and
+/// node, and each result is recorded faithfully and counted once (invariants S4, S9 and S14 to S17).</summary>
 internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(cluster)
 {
-    /// <summary>A plan that was made before hands were taken off may still be carried out for so long.</summary>
+    /// <summary>A plan that was computed before a resource became unmanaged may still be executed for this
+    /// long.</summary>
     private static readonly TimeSpan s_planGrace = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<string, List<Intent>> _intents = new(StringComparer.Ordinal);
@@ -91,13 +92,15 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
         }
     }
 
-    // Everything has been well for longer than a failure counts.
+    // By the end of a run, the cluster has been healthy for longer than the failure timeout, so all fail counts must
+    // have expired.
     public override void AtEnd()
     {
         var (host, blocked) = (Cluster.Hosts.First(), new List<string>());
         if (host.View is { } view)
         {
-            // Where fencing did not help against a stop that fails, a person is waited for.
+            // Exception: a resource that is blocked by a failed stop, which fencing did not resolve, keeps its fail
+            // count until an administrator intervenes.
             blocked.AddRange(PolicyEngine.Plan(view.Cib, host.Seconds).Resources
                 .Where(resource => resource.IsBlocked).Select(resource => $"fail-count-{resource.Id}#stop_0"));
         }
@@ -112,7 +115,7 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
         }
     }
 
-    // What the log says that an agent answered is what it did answer, to the millisecond.
+    // A logged result must match what the agent really returned, including its duration in milliseconds.
     private void CheckAnswer(CibChange.RecordResult result)
     {
         var entry = result.Entry;
@@ -128,9 +131,8 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
         string host, string resource, string action, int code, bool isDone, long took) =>
         (host, resource, action, code, isDone, took);
 
-    // An intent lets its operation begin once, while the epoch is active in which it was committed. What the executor
-    // was
-    // told in this very moment it may not have read yet.
+    // An intent authorizes one run of its operation, and only during the epoch in which it was committed. An epoch that
+    // ended at this very instant is tolerated, because the executor may not have received the change yet.
     private void CheckIntent(SimulatedHost host, AgentRequest request)
     {
         var intents = _intents[host.Name];

@@ -5,8 +5,8 @@ using Ha.Resources.Fencing;
 
 namespace Ha.Simulation.Invariants;
 
-/// <summary>Fencing has a reason, does not hit the healthy, is not repeated for nothing, and is not kept waiting: S6,
-/// L11.</summary>
+/// <summary>Checks that fencing has a reason, never targets a healthy member, is not repeated needlessly and starts
+/// promptly (invariants S6 and L11).</summary>
 internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster)
 {
     private static readonly TimeSpan s_longestDispatch = TimeSpan.FromMilliseconds(100);
@@ -20,11 +20,12 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
     private readonly Dictionary<(string By, string Target), string?> _asked = [];
     private readonly HashSet<(string By, int Program, string Request)> _done = [];
 
-    // What a device was told while devices carry out everything, though whoever told it is gone.
+    // Whether each request began while devices ignore cancellation, and so complete a request even after the requesting
+    // node has died.
     private readonly Dictionary<(string By, string Target), bool> _isStubborn = [];
     private TimeSpan? _splitAt;
 
-    /// <summary>How many hosts were fenced.</summary>
+    /// <summary>The number of times that a fence device has cut a host's power.</summary>
     public int Kills { get; private set; }
 
     public override void Moved(SimulatedHost host, ReplicaView? before, ReplicaEvent.Moved moved)
@@ -41,8 +42,8 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
                 CheckRequest(record, before, moved.View);
             }
 
-            // With one device there is no delay: whoever shall do it begins as soon as it knows, if nothing is under
-            // way.
+            // With a single device there is no fencing delay, so the executing node must start at once unless it is
+            // already fencing this target.
             if (record.Executor == host.Name && moved.View.IsActive && record.Target != host.Name
                 && !_inFlight.ContainsKey((host.Name, host.Program, record.Target)))
             {
@@ -104,7 +105,7 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
         }
     }
 
-    // After one split of two hosts that are both well, one dies at most.
+    // After a single partition of two healthy hosts, at most one of them may be fenced.
     public override void PowerCut(string by, SimulatedHost target, FenceRequest request)
     {
         Kills++;
@@ -139,13 +140,14 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
             && _due.TryGetValue((host.Name, record.Target), out var knownAt)
             && (knownAt > host.ChangedAt ? knownAt : host.ChangedAt) + s_longestReport > Now)
         {
-            // A new program of the target has joined: with its account the request is over. That may be long after
-            // this host came back, where no epoch could form without the target.
+            // The target's daemon has restarted and joined, and its status report will cancel the request, so check
+            // again later. This can happen long after the executing node came back, if no epoch could form without the
+            // target.
             Cluster.Scheduler.After(s_longestReport, () => CheckDispatch(host, program, record));
             return;
         }
 
-        // Where there is no device, nobody begins anything: the target's watchdog does it.
+        // Without a fence device no agent is started, because the target's watchdog does the fencing.
         if (_due.Remove((host.Name, record.Target)) && isStillWanted && FencingDevices.Attempts(
             host.View!.Cib.Configuration, record.Target).Any(devices => !devices.Any(FencingDevices.IsWatchdog)))
         {
@@ -160,7 +162,8 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
             Violate("S6", $"fencing of {record.Target} was asked for without a reason");
         }
 
-        // What the coordinator saw may be one step older than the place of its request.
+        // The coordinator may have decided on the state just before its request's log entry, so the target must be
+        // clean in both states.
         var states = new[] { before?.Cib, view.Cib }.OfType<Cib>()
             .Select(cib => cib.Status.Find(record.Target)).ToList();
         var isClean = states.Count == 2 && states.All(state =>

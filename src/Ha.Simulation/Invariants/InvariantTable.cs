@@ -1,12 +1,12 @@
 namespace Ha.Simulation.Invariants;
 
-/// <summary>All invariants in one place: their numbers, what they say, and who holds the simulated world against them.
-/// </summary>
-/// <remarks>S are those of safety, checked after every event; L those of liveness, checked when all faults are over.
-/// Where a simulated cluster has no such thing, the last column says which tests look at it.</remarks>
+/// <summary>Lists all invariants of the simulation, with their numbers and the code that checks them.</summary>
+/// <remarks>S invariants are safety properties, checked after every event. L invariants are liveness properties,
+/// checked after all faults have ended. If an invariant has no checker of its own, the last column names the faults
+/// that exercise it.</remarks>
 public static class InvariantTable
 {
-    /// <summary>Number, what holds, who checks it.</summary>
+    /// <summary>One row per invariant: its number, its statement and the code that checks it.</summary>
     public static IReadOnlyList<(string Number, string Says, string CheckedBy)> Rows { get; } =
     [
         ("S1", "a unique primitive is never truly active on two powered hosts", nameof(PlacementWitness)),

@@ -4,12 +4,12 @@ using Ha.Policy;
 
 namespace Ha.Simulation.Invariants;
 
-/// <summary>One log, one state, one coordinator in an epoch; nothing durable goes back: S3, S7, S10, S18, S19, S20,
-/// S23.
-/// </summary>
+/// <summary>Checks the replicated log: all replicas agree on entries and state, each epoch has one coordinator, and
+/// nothing durable is lost or goes backward (invariants S3, S7, S10, S18, S19, S20 and S23).</summary>
 internal sealed class LogWitness(SimulatedCluster cluster) : Witness(cluster)
 {
-    /// <summary>Every so many moves of a coordinator its plan is made twice.</summary>
+    /// <summary>On one coordinator update in this many, the plan is computed twice to check that the scheduler is
+    /// deterministic.</summary>
     private const int PlansBetweenChecks = 64;
 
     private readonly SortedDictionary<long, Committed> _log = [];
@@ -19,10 +19,10 @@ internal sealed class LogWitness(SimulatedCluster cluster) : Witness(cluster)
     private readonly HashSet<string> _damaged = new(StringComparer.Ordinal);
     private long _moves;
 
-    /// <summary>Highest index that was acknowledged to anybody.</summary>
+    /// <summary>The highest log index that was acknowledged to any client.</summary>
     public long AcknowledgedIndex => _acknowledged.Count == 0 ? 0 : _acknowledged.Max(item => item.Index);
 
-    /// <summary>Highest epoch that was active anywhere.</summary>
+    /// <summary>The highest epoch that was active on any node.</summary>
     public long LastEpoch => _epochs.Count == 0 ? 0 : _epochs.Keys.Last();
 
     public override void Moved(SimulatedHost host, ReplicaView? before, ReplicaEvent.Moved moved)
@@ -34,7 +34,8 @@ internal sealed class LogWitness(SimulatedCluster cluster) : Witness(cluster)
         }
 
         CheckState(host, before, moved);
-        // A replica whose log was another one than the majority's forgets it as a whole, and acts no more.
+        // A replica whose log diverged from the majority discards the whole log and becomes inactive, so its commit
+        // index may return to 0.
         var hasDiverged = Cluster.IsAltered && view is { CommitIndex: 0, IsActive: false };
         if (view.CommitIndex < _commits.GetValueOrDefault(host.Name) && !hasDiverged)
         {
@@ -130,8 +131,8 @@ internal sealed class LogWitness(SimulatedCluster cluster) : Witness(cluster)
                 .ToHashSet(StringComparer.Ordinal);
             foreach (var (request, _, index) in _acknowledged)
             {
-                // An entry that memory altered before a majority had it may have become the base: then its text is
-                // lost.
+                // An entry that was corrupted in memory before a majority stored it may have become part of a later
+                // epoch's base log. Its original content is then lost, which is tolerated.
                 if (request.StartsWith("add-", StringComparison.Ordinal) && !known.Contains(request)
                     && !known.Contains("altered"))
                 {
@@ -202,7 +203,8 @@ internal sealed class LogWitness(SimulatedCluster cluster) : Witness(cluster)
 
     private sealed record Committed(long Epoch, string RequestId, string Refusal)
     {
-        /// <summary>The state after it, as the first replica had it that stopped there.</summary>
+        /// <summary>The CIB after this entry, taken from the first replica that reported exactly this commit
+        /// index.</summary>
         public Cib? Cib { get; set; }
     }
 

@@ -3,10 +3,12 @@ using Ha.Resources.Agents;
 
 namespace Ha.Simulation.Invariants;
 
-/// <summary>Mandatory order and bans hold whenever the cluster itself acts: S12, S13.</summary>
+/// <summary>Checks that every start by the cluster respects mandatory ordering and bans (invariants S12 and
+/// S13).</summary>
 internal sealed class OrderWitness(SimulatedCluster cluster) : Witness(cluster)
 {
-    // What ended otherwise than by a stop of ours: whoever rests on it is not to blame.
+    // Resources that the cluster stopped on purpose. A resource that crashed is not listed, because starting its
+    // dependents is then not a scheduling error.
     private readonly HashSet<string> _stopped = new(StringComparer.Ordinal);
     private readonly HashSet<(string Host, string Resource)> _stopping = [];
     private readonly Dictionary<(string Host, string Resource), ValueList<Constraint>> _known = [];
@@ -29,7 +31,7 @@ internal sealed class OrderWitness(SimulatedCluster cluster) : Witness(cluster)
         _known[key] = constraints;
         if (request.Action != "start" || isNew)
         {
-            return; // A plan may be as old as the constraints before these.
+            return; // The running plan may predate the current constraints.
         }
 
         foreach (var constraint in constraints)
@@ -55,7 +57,8 @@ internal sealed class OrderWitness(SimulatedCluster cluster) : Witness(cluster)
             _stopped.Add(request.ResourceId);
         }
 
-        // An agent that lies says so, too: who believes it is not to blame. What is found running was not stopped.
+        // A stop may have falsely reported success. A resource that is later started or found running no longer counts
+        // as stopped.
         if (request.Action is "start" or "monitor" && result is { Status: OperationStatus.Done, ExitCode: 0 })
         {
             _stopped.Remove(request.ResourceId);

@@ -4,15 +4,18 @@ using Ha.Resources.Agents;
 
 namespace Ha.Simulation.Invariants;
 
-/// <summary>Nothing runs twice, and nothing is started while it may still run elsewhere: S1, S2, S5, S8, S21.</summary>
+/// <summary>Checks that no resource runs more often than allowed, and that none is started while it may still run
+/// elsewhere (invariants S1, S2, S5, S8 and S21).</summary>
 internal sealed class PlacementWitness(SimulatedCluster cluster) : Witness(cluster)
 {
-    // Where a resource may run, as the world knows: since which boot of that host.
+    // For each resource, the hosts on which it may still be running, with the host's boot count at the time of the
+    // start.
     private readonly SortedDictionary<string, SortedDictionary<string, int>> _mayRun = new(StringComparer.Ordinal);
     private readonly Dictionary<string, int> _cutBoots = new(StringComparer.Ordinal);
     private readonly HashSet<long> _wasSeen = [];
 
-    // How many instances there could be when a host was last told to start one: the limit may be lower by now.
+    // The instance limit at the time each start was committed as an intent. The configured limit may have been lowered
+    // since.
     private readonly Dictionary<(string Host, string Resource), int> _limits = [];
 
     public override void ResourceStarted(SimulatedHost host, string resource)
@@ -102,7 +105,7 @@ internal sealed class PlacementWitness(SimulatedCluster cluster) : Witness(clust
                 && moved.View.Cib.Status.Fencing.FirstOrDefault(record =>
                     record.Id == done.RequestId)?.Target is { } target)
             {
-                // By whatever device: what ran there before the host lost its power is gone.
+                // Whichever device did the fencing, the resources that ran before the power loss are gone.
                 var truth = Cluster[target].Truth;
                 Clear(target, truth.IsPowered ? truth.Boots - 1 : truth.Boots);
             }
@@ -113,7 +116,8 @@ internal sealed class PlacementWitness(SimulatedCluster cluster) : Witness(clust
         }
     }
 
-    // An epoch has a majority of the votes, or what is missing is made up by hosts that surely run nothing.
+    // An epoch needs a majority of the votes. Missing votes may be made up only by fenced or cleanly stopped hosts that
+    // really run nothing.
     private void CheckEpoch(Cib cib, CibChange.StartEpoch start)
     {
         var voters = cib.Configuration.Nodes.Where(node => node.Kind == NodeKind.Member).ToList();

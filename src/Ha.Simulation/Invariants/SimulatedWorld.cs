@@ -2,13 +2,13 @@ using Ha.Resources.Agents;
 
 namespace Ha.Simulation.Invariants;
 
-/// <summary>What is truly so: which host has power, and what truly runs there. Invariants are checked against this,
-/// never against what a manager believes.</summary>
+/// <summary>The ground truth of a simulation: which hosts have power and which resources really run on them. Invariants
+/// are checked against this, not against the daemons' view.</summary>
 public sealed class SimulatedWorld
 {
     private readonly SortedDictionary<string, SimulatedHostTruth> _hosts = new(StringComparer.Ordinal);
 
-    /// <summary>A world of hosts that are all off.</summary>
+    /// <summary>Creates a world in which all hosts are powered off.</summary>
     public SimulatedWorld(IEnumerable<string> hosts)
     {
         foreach (var host in hosts)
@@ -17,20 +17,21 @@ public sealed class SimulatedWorld
         }
     }
 
-    /// <summary>First violation of an invariant; empty while there is none.</summary>
+    /// <summary>The first invariant violation; empty if there is none.</summary>
     public string Violation { get; private set; } = "";
 
-    /// <summary>The hosts by name.</summary>
+    /// <summary>All hosts, ordered by name.</summary>
     public IEnumerable<SimulatedHostTruth> Hosts => _hosts.Values;
 
-    /// <summary>A host by name.</summary>
+    /// <summary>The host with the given name.</summary>
     public SimulatedHostTruth this[string host] => _hosts[host];
 
-    /// <summary>Hosts that run a resource now.</summary>
+    /// <summary>Returns the hosts on which a resource is running.</summary>
     public IReadOnlyList<string> WhereIs(string resource) =>
         [.. _hosts.Values.Where(host => host.IsPowered && host.Running.Contains(resource)).Select(host => host.Name)];
 
-    /// <summary>On how many hosts a resource runs now: asked after each event.</summary>
+    /// <summary>Returns the number of hosts on which a resource is running. It is called after every event, so it
+    /// avoids building a list.</summary>
     public int CountOf(string resource)
     {
         var count = 0;
@@ -42,8 +43,8 @@ public sealed class SimulatedWorld
         return count;
     }
 
-    /// <summary>On how many hosts a resource runs promoted now; what a stop left behind and denied is not counted.
-    /// </summary>
+    /// <summary>Returns the number of hosts on which a resource is promoted, excluding instances whose stop falsely
+    /// reported success.</summary>
     public int PromotedCountOf(string resource)
     {
         var count = 0;
@@ -55,35 +56,37 @@ public sealed class SimulatedWorld
         return count;
     }
 
-    /// <summary>Keeps the first violation.</summary>
+    /// <summary>Records a violation unless an earlier one has been recorded.</summary>
     public void Violate(string what) => Violation = Violation.Length == 0 ? what : Violation;
 }
 
-/// <summary>One host as it truly is.</summary>
+/// <summary>The ground truth for one simulated host.</summary>
 public sealed class SimulatedHostTruth(string name)
 {
-    /// <summary>Its name.</summary>
+    /// <summary>The host's node name.</summary>
     public string Name => name;
 
-    /// <summary>It has power.</summary>
+    /// <summary>True if the host is powered on.</summary>
     public bool IsPowered { get; private set; }
 
-    /// <summary>How often it was switched on.</summary>
+    /// <summary>The number of times that the host has been powered on.</summary>
     public int Boots { get; private set; }
 
-    /// <summary>Resources that truly run here.</summary>
+    /// <summary>The resources that really run on this host.</summary>
     public SortedSet<string> Running { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Those of them that run promoted.</summary>
+    /// <summary>The running resources that are promoted.</summary>
     public SortedSet<string> Promoted { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Resources whose agent lied that they stopped: what runs of them is nobody's fault.</summary>
+    /// <summary>Resources that still run although their agent reported a successful stop. They do not count as
+    /// violations.</summary>
     public SortedSet<string> Lied { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>What the programs of this boot know of what they started.</summary>
+    /// <summary>The daemon's record of the resources it has started. It survives daemon restarts, but not a
+    /// reboot.</summary>
     public StartRecord Started { get; private set; } = new();
 
-    /// <summary>Power comes.</summary>
+    /// <summary>Powers the host on.</summary>
     public void PowerOn()
     {
         Boots += IsPowered ? 0 : 1;
@@ -91,7 +94,7 @@ public sealed class SimulatedHostTruth(string name)
         Changed?.Invoke();
     }
 
-    /// <summary>Power goes: nothing runs here any more.</summary>
+    /// <summary>Powers the host off, which stops all its resources.</summary>
     public void PowerOff()
     {
         IsPowered = false;
@@ -102,7 +105,7 @@ public sealed class SimulatedHostTruth(string name)
         Changed?.Invoke();
     }
 
-    /// <summary>Called after each change of what runs here.</summary>
+    /// <summary>Called after each change of the host's power or resources.</summary>
     public Action? Changed { get; set; }
 
     internal void Start(string resource)

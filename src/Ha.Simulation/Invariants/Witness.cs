@@ -4,87 +4,88 @@ using Ha.Resources.Agents;
 
 namespace Ha.Simulation.Invariants;
 
-/// <summary>Sees everything that happens in the simulated world and holds it against a few invariants. The numbers are
-/// those of <see cref="InvariantTable"/>.</summary>
+/// <summary>The base class of the invariant checkers. A checker observes the events of a simulated cluster and reports
+/// violations by their number in <see cref="InvariantTable"/>.</summary>
 public abstract class Witness(SimulatedCluster cluster)
 {
-    /// <summary>The cluster that is watched.</summary>
+    /// <summary>The observed cluster.</summary>
     protected SimulatedCluster Cluster => cluster;
 
-    /// <summary>Virtual time.</summary>
+    /// <summary>The current virtual time.</summary>
     protected TimeSpan Now => cluster.Scheduler.Now;
 
-    /// <summary>A program starts.</summary>
+    /// <summary>Called when a daemon starts.</summary>
     public virtual void ProgramStarted(SimulatedHost host)
     {
     }
 
-    /// <summary>A program is gone.</summary>
+    /// <summary>Called when a daemon has exited or been killed.</summary>
     public virtual void ProgramEnded(SimulatedHost host)
     {
     }
 
-    /// <summary>A replica says that its state or its epoch moved.</summary>
+    /// <summary>Called when a replica reports a change of its committed state or its epoch.</summary>
     public virtual void Moved(SimulatedHost host, ReplicaView? before, ReplicaEvent.Moved moved)
     {
     }
 
-    /// <summary>What is durable on a disk changed; <paramref name="after"/> is null when it was found damaged.</summary>
+    /// <summary>Called after a durable write to a host's disk. <paramref name="after"/> is null if the log was found
+    /// corrupted and discarded.</summary>
     public virtual void Stored(SimulatedHost host, LogMeta before, LogMeta? after)
     {
     }
 
-    /// <summary>Somebody asks for a change.</summary>
+    /// <summary>Called when a client submits a change.</summary>
     public virtual void Asked(SimulatedHost host, string requestId, CibChange change, TimeSpan deadline)
     {
     }
 
-    /// <summary>Somebody gets an answer.</summary>
+    /// <summary>Called when a client receives the reply to a change.</summary>
     public virtual void Answered(SimulatedHost host, string requestId, ChangeOutcome outcome)
     {
     }
 
-    /// <summary>An agent begins.</summary>
+    /// <summary>Called when a resource agent call starts.</summary>
     public virtual void AgentBegins(SimulatedHost host, AgentRequest request)
     {
     }
 
-    /// <summary>An agent ends, whether its program still listens or not.</summary>
+    /// <summary>Called when a resource agent call ends, even if the daemon that made it has died.</summary>
     public virtual void AgentEnds(SimulatedHost host, AgentRequest request, AgentResult result)
     {
     }
 
-    /// <summary>A resource begins to run, or runs promoted.</summary>
+    /// <summary>Called when a resource really starts running or is promoted.</summary>
     public virtual void ResourceStarted(SimulatedHost host, string resource)
     {
     }
 
-    /// <summary>A fence agent begins to make a host harmless.</summary>
+    /// <summary>Called when a fence agent starts an off or reboot action.</summary>
     public virtual void FencingBegins(SimulatedHost by, FenceRequest request)
     {
     }
 
-    /// <summary>The switch cuts a host's power.</summary>
+    /// <summary>Called when a fence device cuts a host's power.</summary>
     public virtual void PowerCut(string by, SimulatedHost target, FenceRequest request)
     {
     }
 
-    /// <summary>A fence agent ends that this program of the host began: perhaps not the one that runs there
-    /// now.</summary>
+    /// <summary>Called when a fence agent finishes. <paramref name="program"/> is the incarnation of the daemon that
+    /// started the agent, which may no longer be running.</summary>
     public virtual void FencingEnds(SimulatedHost by, int program, FenceRequest request, FenceResult result)
     {
     }
 
-    /// <summary>A fault is injected.</summary>
+    /// <summary>Called when a fault is injected.</summary>
     public virtual void FaultInjected(Ha.Simulation.Faults.Fault fault)
     {
     }
 
-    /// <summary>The run is over, and all is well otherwise.</summary>
+    /// <summary>Called at the end of a run that has had no violation, for final checks.</summary>
     public virtual void AtEnd()
     {
     }
 
-    /// <summary>An invariant does not hold.</summary>
+    /// <summary>Reports a violation of the invariant with the given number.</summary>
     protected void Violate(string number, string what) => cluster.Violate($"{number}: {what}");
 }

@@ -5,7 +5,8 @@ using Akka.Event;
 
 namespace Ha.Simulation.Programs;
 
-/// <summary>Named in the configuration: a program's clock, and its timers in the world's time.</summary>
+/// <summary>The Akka scheduler of a simulated daemon: it provides the daemon's clocks and runs its timers in virtual
+/// time. Akka loads this class by name from the configuration.</summary>
 internal sealed class ProgramScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log)
 {
     public ProgramSeat Seat { get; set; } = null!;

@@ -5,8 +5,8 @@ using Akka.Dispatch;
 
 namespace Ha.Simulation.Programs;
 
-/// <summary>The actor system in which a program sits. What Akka makes from configuration by name finds the program
-/// here.</summary>
+/// <summary>A reusable actor system that hosts one simulated daemon at a time. It is also an Akka setup object, through
+/// which the scheduler and dispatcher that Akka creates by name find the current daemon.</summary>
 internal sealed class ProgramSeat : Setup
 {
     private static readonly Config s_config = ConfigurationFactory.ParseString(
@@ -31,10 +31,10 @@ internal sealed class ProgramSeat : Setup
         }
         """);
 
-    /// <summary>More are not in use at once, but in the worst runs.</summary>
+    /// <summary>The pool size per thread. Only the most extreme runs use more actor systems than this.</summary>
     private const int MostFree = 16;
 
-    // One is made in 2 ms, and a run needs several.
+    // Pooled because creating an actor system takes 2 ms and each run needs several.
     [ThreadStatic]
     private static Stack<ProgramSeat>? t_free;
 
@@ -51,7 +51,7 @@ internal sealed class ProgramSeat : Setup
 
     public SimulatedProgram Program => _program ?? throw new InvalidOperationException("nobody sits here");
 
-    /// <summary>A seat like a new one.</summary>
+    /// <summary>Returns a clean actor system for the daemon, from the pool if possible.</summary>
     public static ProgramSeat Take(SimulatedProgram program)
     {
         var seat = t_free?.TryPop(out var free) is true ? free : new ProgramSeat();
@@ -71,7 +71,8 @@ internal sealed class ProgramSeat : Setup
         }
     }
 
-    /// <summary>A turn that is not the world's. Work beside actors is forgotten.</summary>
+    /// <summary>Sets aside a mailbox run that must happen outside the simulation, during cleanup. Other work items are
+    /// dropped.</summary>
     public void Keep(IRunnable turn)
     {
         if (turn is Mailbox mailbox)
@@ -80,7 +81,8 @@ internal sealed class ProgramSeat : Setup
         }
     }
 
-    /// <summary>Its actors end, and read nothing any more; then it is free.</summary>
+    /// <summary>Stops all actors without letting them process more messages, and returns the actor system to the
+    /// pool.</summary>
     public void Clear()
     {
         _program = null;
@@ -102,8 +104,8 @@ internal sealed class ProgramSeat : Setup
         }
     }
 
-    // The guardians' own turns are not the world's: they would draw from the seed's random numbers, and a seat that was
-    // used would not be like a new one.
+    // Runs the deferred mailboxes outside the simulation. Scheduling the guardian actors inside it would consume the
+    // seed's random numbers, so a reused actor system would give a different run than a new one.
     private void Settle()
     {
         while (_left.TryDequeue(out var mailbox))
@@ -113,7 +115,8 @@ internal sealed class ProgramSeat : Setup
     }
 }
 
-/// <summary>Named in the configuration: gives turns to the program.</summary>
+/// <summary>Creates the dispatcher that routes actor turns to the simulated daemon. Akka loads this class by name from
+/// the configuration.</summary>
 internal sealed class ProgramDispatcherConfigurator : MessageDispatcherConfigurator
 {
     private readonly ProgramDispatcher _dispatcher;
@@ -123,7 +126,7 @@ internal sealed class ProgramDispatcherConfigurator : MessageDispatcherConfigura
     {
         var seat = prerequisites.Settings.Setup.Get<ProgramSeat>().Value;
 
-        // Schedulers are made without the setup.
+        // Akka does not pass setup objects to schedulers, so connect the scheduler here.
         ((ProgramScheduler)prerequisites.Scheduler).Seat = seat;
         _dispatcher = new ProgramDispatcher(this, seat) { Throughput = config.GetInt("throughput") };
     }
@@ -131,6 +134,8 @@ internal sealed class ProgramDispatcherConfigurator : MessageDispatcherConfigura
     public override MessageDispatcher Dispatcher() => _dispatcher;
 }
 
+/// <summary>An Akka dispatcher that queues actor turns in the simulation instead of running them on a thread
+/// pool.</summary>
 internal sealed class ProgramDispatcher(MessageDispatcherConfigurator configurator, ProgramSeat seat)
     : MessageDispatcher(configurator)
 {

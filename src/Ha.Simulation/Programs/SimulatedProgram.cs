@@ -4,9 +4,9 @@ using Ha.Actors.Runtime;
 
 namespace Ha.Simulation.Programs;
 
-/// <summary>One program on one host: an actor system whose turns and timers are the world's. It can be paused, as a
-/// process is by a signal or a host by its hypervisor, its wall clock can jump, and it can be gone at any time: then no
-/// actor hears of that.</summary>
+/// <summary>One incarnation of the daemon on a simulated host: an actor system whose turns and timers run on the
+/// simulation's event loop. It can be suspended, as by SIGSTOP or a hypervisor, its wall clock can jump, and it can be
+/// killed at any time without its actors being notified.</summary>
 public sealed class SimulatedProgram : IDisposable
 {
     private readonly SimulatedScheduler _world;
@@ -16,7 +16,7 @@ public sealed class SimulatedProgram : IDisposable
     private readonly List<Action> _held = [];
     private readonly List<CallbackRef> _heard = [];
 
-    /// <summary>A program starts now.</summary>
+    /// <summary>Starts a daemon at the current virtual time.</summary>
     public SimulatedProgram(SimulatedScheduler world)
     {
         _world = world;
@@ -24,28 +24,30 @@ public sealed class SimulatedProgram : IDisposable
         _seat = ProgramSeat.Take(this);
     }
 
-    /// <summary>Its actors.</summary>
+    /// <summary>The daemon's actor system.</summary>
     public ActorSystem System => _seat.System;
 
-    /// <summary>Cancelled when it is gone.</summary>
+    /// <summary>Canceled when the daemon is killed.</summary>
     public CancellationToken End => _end.Token;
 
-    /// <summary>It stands still.</summary>
+    /// <summary>True while the daemon is suspended.</summary>
     public bool IsPaused { get; private set; }
 
-    /// <summary>What was done to the host's wall clock.</summary>
+    /// <summary>The total offset by which the host's wall clock has been stepped.</summary>
     public TimeSpan WallClockJump { get; set; }
 
-    /// <summary>Timers that are set and have neither gone off nor been called off.</summary>
+    /// <summary>The number of timers that have neither fired nor been canceled.</summary>
     public int Timers { get; private set; }
 
-    /// <summary>Since the program started, as everywhere: no program knows what time another one has.</summary>
+    /// <summary>The monotonic time since this daemon started. As in production, it is not comparable between
+    /// daemons.</summary>
     public TimeSpan Now => _world.Now - _startedAt;
 
     /// <summary>The host's time of day.</summary>
     public DateTimeOffset WallClock => _world.WallClock + WallClockJump;
 
-    /// <summary>Calls a function with each event of a type that an actor publishes, in that actor's turn.</summary>
+    /// <summary>Subscribes to events of a type on the event stream. The callback runs synchronously in the publishing
+    /// actor's turn.</summary>
     public void Hear<T>(Action<T> callback)
     {
         var listener = new CallbackRef(System, happened => callback((T)happened));
@@ -53,14 +55,14 @@ public sealed class SimulatedProgram : IDisposable
         System.EventStream.Subscribe(listener, typeof(T));
     }
 
-    /// <summary>It stands still: what it would do now, it does when it goes on.</summary>
+    /// <summary>Suspends the daemon. Its actor turns and timers are held until it resumes.</summary>
     public void Pause()
     {
         IsPaused = true;
         _world.Withdraw(this).ForEach(Post);
     }
 
-    /// <summary>All that became due meanwhile happens now, in its order.</summary>
+    /// <summary>Resumes the daemon and releases, in order, everything that became due while it was suspended.</summary>
     public void Resume()
     {
         IsPaused = false;
@@ -69,7 +71,7 @@ public sealed class SimulatedProgram : IDisposable
         held.ForEach(action => action());
     }
 
-    /// <summary>It is gone, between two turns: nothing that it waited for happens any more.</summary>
+    /// <summary>Kills the daemon between two actor turns. Its pending turns and timers never run.</summary>
     public void Kill()
     {
         _end.Cancel();
@@ -77,7 +79,8 @@ public sealed class SimulatedProgram : IDisposable
         Resume();
     }
 
-    /// <summary>Nobody looks at it any more, nor runs its world: its actor system is used again.</summary>
+    /// <summary>Kills the daemon and returns its actor system to the pool. Call this only after the simulation has
+    /// finished.</summary>
     public void Dispose()
     {
         Kill();

@@ -3,26 +3,26 @@ using Ha.Resources.Fencing;
 
 namespace Ha.Simulation.Rehearsal;
 
-/// <summary>A weak point of a configuration.</summary>
-/// <param name="Code">What kind, for programs.</param>
-/// <param name="Subject">What it is about: a node, a resource, a device.</param>
-/// <param name="Text">What is weak, as a sentence without its full stop.</param>
-/// <param name="Remedy">What to do about it.</param>
+/// <summary>A weak point of a configuration, found by the failure simulation.</summary>
+/// <param name="Code">A machine-readable identifier of the kind of weakness.</param>
+/// <param name="Subject">The node, resource or fence device concerned.</param>
+/// <param name="Text">The description, as a sentence without a final period.</param>
+/// <param name="Remedy">The recommended fix.</param>
 public sealed record Advice(string Code, string Subject, string Text, string Remedy);
 
-/// <summary>The weakest points of a configuration, worst first: a pure function of it and of what was rehearsed.
-/// </summary>
+/// <summary>Finds the weak points of a configuration, as a pure function of the configuration and the simulation
+/// results.</summary>
 public static class RehearsalAdvice
 {
-    // A stop that may take longer than this is what an outage mostly consists of: detection and fencing take less.
+    // A stop timeout above this dominates an outage, because failure detection and fencing take less time.
     private static readonly TimeSpan s_longStop = TimeSpan.FromSeconds(60);
 
-    // A failure that is looked for less often than this is found by customers.
+    // With a monitor interval above this, users are likely to notice a failure before the cluster does.
     private static readonly TimeSpan s_longInterval = TimeSpan.FromSeconds(60);
 
     private static readonly TimeSpan s_longDetection = TimeSpan.FromSeconds(20);
 
-    /// <summary>The advice.</summary>
+    /// <summary>Returns the weak points, most serious first.</summary>
     public static ValueList<Advice> Of(RehearsalSubject subject, ValueList<RehearsalOutcome> outcomes)
     {
         var found = Fencing(subject).Concat(Votes(subject)).Concat(Places(subject)).Concat(Monitors(subject))
@@ -171,7 +171,8 @@ public static class RehearsalAdvice
 
     private static bool IsNegative(string? score) => score is null || score.StartsWith('-');
 
-    // A constraint on a group or a clone is one on its members.
+    // Returns the resource's ID plus those of its group, clone and tags, because constraints on these apply to the
+    // resource too.
     private static HashSet<string> OwnersOf(Configuration configuration, string id)
     {
         var owners = new HashSet<string>([id], StringComparer.Ordinal);
@@ -240,7 +241,7 @@ public static class RehearsalAdvice
         }
     }
 
-    // What the rehearsal showed and nothing above explains.
+    // Reports resources that stayed down after a single fault, but only if no other advice was found.
     private static IEnumerable<Advice> Unexplained(ValueList<RehearsalOutcome> outcomes, List<Advice> found)
     {
         if (found.Count > 0)

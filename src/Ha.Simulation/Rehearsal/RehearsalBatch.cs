@@ -2,14 +2,14 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Rehearsal;
 
-/// <summary>Many schedules on one configuration, one thread for each core.</summary>
+/// <summary>Runs many failure simulations of one configuration in parallel, with one thread per core.</summary>
 public static class RehearsalBatch
 {
-    /// <summary>Runs the first seeds of these kinds and adds them up.</summary>
-    /// <param name="subject">What is rehearsed.</param>
-    /// <param name="kinds">Which faults.</param>
-    /// <param name="count">How many runs.</param>
-    /// <param name="cancel">Ends it early; what has run counts.</param>
+    /// <summary>Runs the lowest seeds that have the given fault kinds and summarizes the results.</summary>
+    /// <param name="subject">The configuration under test.</param>
+    /// <param name="kinds">The kinds of faults to simulate.</param>
+    /// <param name="count">The number of runs.</param>
+    /// <param name="cancel">Stops early; completed runs are still reported.</param>
     public static RehearsalReport Run(
         RehearsalSubject subject, ValueList<RehearsalFault> kinds, int count, CancellationToken cancel = default)
     {

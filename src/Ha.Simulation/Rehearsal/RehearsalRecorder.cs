@@ -2,7 +2,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Rehearsal;
 
-/// <summary>Notes, at each change of what truly runs, which resources run where.</summary>
+/// <summary>Records, at every change of the ground truth, which hosts have power and where each resource
+/// runs.</summary>
 internal sealed class RehearsalRecorder
 {
     private readonly SimulatedCluster _cluster;
@@ -22,21 +23,21 @@ internal sealed class RehearsalRecorder
         }
     }
 
-    /// <summary>From now on time counts as outage.</summary>
+    /// <summary>The time from which downtime is counted.</summary>
     public TimeSpan CountsFrom { get; set; } = TimeSpan.MaxValue;
 
-    /// <summary>When anything changed last.</summary>
+    /// <summary>The time of the last recorded change.</summary>
     public TimeSpan ChangedAt { get; private set; }
 
-    /// <summary>All resources run that are looked at.</summary>
+    /// <summary>Returns true if all the named resources are running.</summary>
     public bool AllRun(ISet<string> names) =>
         _lanes.All(lane => lane.Resource is null || !names.Contains(lane.Name) || lane.What.Length > 0);
 
-    /// <summary>Names of the resources that run now.</summary>
+    /// <summary>The names of the resources that are running.</summary>
     public HashSet<string> Running => [.. _lanes.Where(lane => lane is { Resource: not null, What.Length: > 0 })
         .Select(lane => lane.Name)];
 
-    /// <summary>How long a resource did not run since the time counts.</summary>
+    /// <summary>Returns a resource's total downtime since <see cref="CountsFrom"/>.</summary>
     public TimeSpan Down(string name)
     {
         var lane = _lanes.First(lane => lane.Resource is not null && lane.Name == name);
@@ -44,7 +45,7 @@ internal sealed class RehearsalRecorder
             .Aggregate(TimeSpan.Zero, (sum, span) => sum + span.Until - Later(span.From, CountsFrom));
     }
 
-    /// <summary>Everything that was so, lane by lane.</summary>
+    /// <summary>The recorded periods of all nodes and resources.</summary>
     public ValueList<RehearsalSpan> Spans => _lanes.SelectMany(lane =>
         lane.Spans(_cluster.Scheduler.Now)).ToValueList();
 
@@ -75,7 +76,7 @@ internal sealed class RehearsalRecorder
         return places;
     }
 
-    // An instance of a clone has a number after its id.
+    // A clone instance is named with the resource ID, a colon and a number.
     private static bool Has(SortedSet<string> running, string id)
     {
         foreach (var name in running)

@@ -2,54 +2,54 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Rehearsal;
 
-/// <summary>Outages that have something in common.</summary>
-/// <param name="Name">What: a kind of fault, or a resource.</param>
-/// <param name="Runs">How many runs.</param>
-/// <param name="Median">The median outage, of runs that recovered.</param>
-/// <param name="Worst">The worst outage of those.</param>
-/// <param name="WorstSeed">The seed of that run; -1 where none recovered.</param>
-/// <param name="Lost">Runs without recovery.</param>
-/// <param name="LostSeed">The first of them; -1 for none.</param>
-/// <param name="Why">Why there was none, the commonest reason first.</param>
+/// <summary>Outage statistics for one kind of fault or one resource.</summary>
+/// <param name="Name">The kind of fault, or the resource.</param>
+/// <param name="Runs">The number of runs.</param>
+/// <param name="Median">The median outage among the runs that recovered.</param>
+/// <param name="Worst">The longest outage among the runs that recovered.</param>
+/// <param name="WorstSeed">The seed of the run with that outage; -1 if no run recovered.</param>
+/// <param name="Lost">The number of runs that did not recover.</param>
+/// <param name="LostSeed">The lowest seed that did not recover; -1 if there is none.</param>
+/// <param name="Why">The reasons for not recovering, most frequent first.</param>
 public sealed record OutageSummary(
     string Name, int Runs, TimeSpan Median, TimeSpan Worst, int WorstSeed, int Lost, int LostSeed,
         ValueList<string> Why);
 
-/// <summary>What the second of two lost nodes does.</summary>
+/// <summary>The effect of losing two particular nodes, one after the other.</summary>
 /// <param name="First">The node that is lost first.</param>
-/// <param name="Second">The node that is lost then.</param>
-/// <param name="Worst">The worst outage of runs that recovered.</param>
-/// <param name="Down">Resources that stayed down in any run.</param>
-/// <param name="Why">Why.</param>
-/// <param name="Seed">A seed that shows it.</param>
+/// <param name="Second">The node that is lost second.</param>
+/// <param name="Worst">The longest outage among the runs that recovered.</param>
+/// <param name="Down">The resources that stayed down in any run.</param>
+/// <param name="Why">Why resources stayed down; empty if all runs recovered.</param>
+/// <param name="Seed">A seed that reproduces the result.</param>
 public sealed record SecondFailure(
     string First, string Second, TimeSpan Worst, ValueList<string> Down, string Why, int Seed);
 
-/// <summary>What many runs add up to. Pure.</summary>
-/// <param name="Subject">What was rehearsed.</param>
-/// <param name="Outcomes">All runs by seed.</param>
+/// <summary>The summary of many failure simulations of one configuration.</summary>
+/// <param name="Subject">The configuration under test.</param>
+/// <param name="Outcomes">All runs, ordered by seed.</param>
 /// <param name="ByFault">Outages by kind of fault.</param>
 /// <param name="ByResource">Outages by resource.</param>
-/// <param name="SecondFailures">What a second failure does, pair by pair.</param>
-/// <param name="Advice">The weakest points.</param>
+/// <param name="SecondFailures">The effect of losing two nodes, for each ordered pair.</param>
+/// <param name="Advice">The weak points of the configuration.</param>
 public sealed record RehearsalReport(
     RehearsalSubject Subject, ValueList<RehearsalOutcome> Outcomes, ValueList<OutageSummary> ByFault,
     ValueList<OutageSummary> ByResource, ValueList<SecondFailure> SecondFailures, ValueList<Advice> Advice)
 {
-    /// <summary>Simulated hours.</summary>
+    /// <summary>Total simulated hours.</summary>
     public double Hours => Outcomes.Sum(outcome => outcome.Length.TotalHours);
 
-    /// <summary>Resources that did not even run before the fault.</summary>
+    /// <summary>The resources that, in some run, were not running even before the fault.</summary>
     public ValueList<string> NeverRan =>
         Outcomes.SelectMany(outcome => outcome.NeverRan).Distinct(StringComparer.Ordinal).ToValueList();
 
-    /// <summary>Runs in which something happened that must never be: a fault of this program, not of the
+    /// <summary>The runs that violated a safety invariant. These indicate a bug in the cluster manager, not in the
     /// configuration.</summary>
     public ValueList<RehearsalOutcome> Problems =>
         Outcomes.Where(outcome => outcome.Problem.Length > 0).ToValueList();
 
-    /// <summary>The run whose picture is worth most: without recovery by a single fault, else the longest outage.
-    /// Null without runs.</summary>
+    /// <summary>The run that is most useful to chart: one that did not recover, preferably from a single fault, or else
+    /// the one with the longest outage. Null if there are no runs.</summary>
     public RehearsalOutcome? WorstRun => Outcomes
         .OrderBy(outcome => outcome.IsRecovered)
         .ThenBy(outcome => outcome.Schedule.Fault is RehearsalFault.LoseTwo)
@@ -57,7 +57,7 @@ public sealed record RehearsalReport(
         .ThenBy(outcome => outcome.Schedule.Seed)
         .FirstOrDefault();
 
-    /// <summary>Adds up.</summary>
+    /// <summary>Summarizes the results of the runs.</summary>
     public static RehearsalReport Of(RehearsalSubject subject, ValueList<RehearsalOutcome> outcomes) => new(
         subject,
         outcomes,

@@ -7,8 +7,8 @@ using Ha.Simulation.Fakes;
 
 namespace Ha.Simulation.Rehearsal;
 
-/// <summary>One schedule on one configuration: the whole cluster in simulation, with the program that really runs.
-/// </summary>
+/// <summary>One failure simulation for <c>ha rehearse</c>: runs a user's configuration on a simulated cluster with the
+/// production daemon code, injects one fault schedule and measures the outages.</summary>
 public sealed class RehearsalRun
 {
     private static readonly TimeSpan s_step = TimeSpan.FromMilliseconds(500);
@@ -27,7 +27,7 @@ public sealed class RehearsalRun
     private int _requests;
     private int _fenced;
 
-    /// <summary>A run that has not begun.</summary>
+    /// <summary>Prepares a run with the fault schedule of the seed.</summary>
     public RehearsalRun(RehearsalSubject subject, int seed)
     {
         _subject = subject;
@@ -48,16 +48,17 @@ public sealed class RehearsalRun
         _recorder = new RehearsalRecorder(_cluster, subject);
     }
 
-    /// <summary>What happened, for a person: one line for each thing, one column for each node.</summary>
+    /// <summary>Returns the last events of the run as text, with one line per event and one column per node.</summary>
     public string Story(int lines) => _cluster.Story.Render(_subject.Hosts, lines);
 
-    /// <summary>What was so and when, for pictures.</summary>
+    /// <summary>The state of each node and resource over time, for timeline charts.</summary>
     public ValueList<RehearsalSpan> Spans => _recorder.Spans;
 
-    /// <summary>When the fault came.</summary>
+    /// <summary>The virtual time at which the fault was injected.</summary>
     public TimeSpan FaultAt { get; private set; }
 
-    /// <summary>Runs from the first boot to the end.</summary>
+    /// <summary>Boots the cluster, injects the fault and runs until the cluster has recovered or the time limit has
+    /// passed.</summary>
     public RehearsalOutcome Run()
     {
         using var shared = SharedWork.Begin();
@@ -111,12 +112,14 @@ public sealed class RehearsalRun
         }
     }
 
-    // All runs, nothing has changed for a while, and every node that is on is back.
+    // True if all expected resources run, nothing has changed for a while, and every node that has a power supply has
+    // rejoined.
     private bool IsOver() => _recorder.AllRun(_expected) && _cluster.Scheduler.Now - _recorder.ChangedAt >= s_quiet
         && _cluster.Hosts.All(host => host.Truth.IsPowered
             ? host.View is { IsActive: true } : _cluster.Unfed.Contains(host.Name));
 
-    // Nodes without power keep the others from having quorum: only time passes from here on.
+    // True if so many nodes have lost their power supply that quorum is impossible, and the rest have had time to stop
+    // their resources.
     private bool IsHopeless() => _subject.Hosts.Count > 2
         && VotesOf([.. _cluster.Hosts.Where(host => !_cluster.Unfed.Contains(host.Name))]) < _subject.Quorum
         && _cluster.Scheduler.Now - _recorder.ChangedAt > _subject.DetectionTime + _subject.LongestStop;
@@ -200,7 +203,8 @@ public sealed class RehearsalRun
         }
     }
 
-    // A stop that hangs is met only where something still runs: then the resource falls ill instead of being gone.
+    // Makes the resource fail. To simulate a hanging stop, the resource must still be running, so in that case its
+    // monitor fails instead of the resource crashing.
     private void Die()
     {
         foreach (var host in _cluster.World.Hosts)
@@ -224,7 +228,8 @@ public sealed class RehearsalRun
         }
     }
 
-    // Drain, wait until nothing runs there, off and on again, undrain; then the next.
+    // One step of a rolling restart: drain the node, wait until it is empty, power-cycle it, undrain it, and continue
+    // with the next node.
     private void Restart(int index)
     {
         if (index == _schedule.Nodes.Count)
@@ -310,7 +315,7 @@ public sealed class RehearsalRun
         _fenced,
         _cluster.World.Violation);
 
-    // Told from what the members know, the first reason that fits.
+    // Explains why a resource is down, from the members' CIB. The first matching reason is used.
     private string WhyDown(RehearsedResource resource)
     {
         var view = _cluster.Hosts.Select(host => host.View).FirstOrDefault(view => view is { IsActive: true });

@@ -2,58 +2,60 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Rehearsal;
 
-/// <summary>The kinds of faults that are rehearsed. A seed's kind is its number modulo how many there are, so that a
-/// seed is the same schedule whatever else was rehearsed.</summary>
+/// <summary>The kinds of faults in a failure simulation. A seed's kind is the seed modulo the number of kinds, so a
+/// seed always gives the same schedule, regardless of which other kinds are simulated.</summary>
 public enum RehearsalFault
 {
-    /// <summary>A node loses all power, its own board with it.</summary>
+    /// <summary>A node loses its power supply, including that of its BMC.</summary>
     LoseNode,
 
-    /// <summary>Two nodes do, one after the other.</summary>
+    /// <summary>Two nodes lose their power supply, one after the other.</summary>
     LoseTwo,
 
-    /// <summary>The nodes of two sides do not hear each other.</summary>
+    /// <summary>The network splits into two partitions.</summary>
     Split,
 
-    /// <summary>A node crashes, and whatever fences it takes nearly its time-out.</summary>
+    /// <summary>A node crashes, and fencing takes almost its full timeout.</summary>
     SlowFencing,
 
-    /// <summary>A fencing device does not answer, and then a node crashes that it fences.</summary>
+    /// <summary>A fence device stops responding, and then a node that it fences crashes.</summary>
     FencingDeviceDead,
 
-    /// <summary>A resource dies, and an operation that shall recover it hangs until its time-out.</summary>
+    /// <summary>A resource's start, stop or monitor hangs until its timeout. For a start or stop, the resource fails
+    /// first, so that recovery needs the operation.</summary>
     AgentHangs,
 
-    /// <summary>A resource dies.</summary>
+    /// <summary>A resource crashes.</summary>
     ResourceDies,
 
-    /// <summary>Each node in turn is drained, restarted and taken back.</summary>
+    /// <summary>Each node in turn is drained, rebooted and undrained.</summary>
     RollingRestart,
 
-    /// <summary>A node crashes; what is on its board goes on.</summary>
+    /// <summary>A node crashes while its BMC keeps working.</summary>
     NodeCrashes,
 
-    /// <summary>The cluster's own program dies on a node and starts again.</summary>
+    /// <summary>The daemon on a node crashes and restarts.</summary>
     ProgramDies,
 }
 
-/// <summary>What one run rehearses: a function of subject and seed.</summary>
+/// <summary>The fault of one failure simulation, determined by the configuration and the seed.</summary>
 /// <param name="Seed">The seed.</param>
-/// <param name="Fault">The kind.</param>
-/// <param name="At">When it begins, counted from when all was well.</param>
-/// <param name="Nodes">The nodes that it is about, in their order; for a split those of one side.</param>
-/// <param name="Resource">The resource that it is about; empty for none.</param>
+/// <param name="Fault">The kind of fault.</param>
+/// <param name="At">When the fault begins, relative to the time at which the cluster was first stable.</param>
+/// <param name="Nodes">The affected nodes in order; for a split, the nodes of one partition.</param>
+/// <param name="Resource">The affected resource; empty for none.</param>
 /// <param name="Action">The operation that hangs; empty for none.</param>
-/// <param name="Device">The fencing device that it is about; empty for none.</param>
-/// <param name="Gap">Between the first fault and the second.</param>
-/// <param name="Length">How long it lasts; zero for until the end.</param>
+/// <param name="Device">The affected fence device; empty for none.</param>
+/// <param name="Gap">The time between the first and the second fault.</param>
+/// <param name="Length">How long the fault lasts; zero means until the end of the run.</param>
 public sealed record RehearsalSchedule(
     int Seed, RehearsalFault Fault, TimeSpan At, ValueList<string> Nodes, string Resource, string Action, string Device,
     TimeSpan Gap, TimeSpan Length)
 {
     private static readonly RehearsalFault[] s_kinds = Enum.GetValues<RehearsalFault>();
 
-    /// <summary>The kinds that mean something for a subject: without devices none is dead.</summary>
+    /// <summary>Returns the fault kinds that apply to a configuration. For example, fence device faults need a fence
+    /// device.</summary>
     public static ValueList<RehearsalFault> KindsFor(RehearsalSubject subject) => s_kinds.Where(kind => kind switch
     {
         RehearsalFault.LoseTwo or RehearsalFault.Split => subject.Hosts.Count > 1,
@@ -63,14 +65,14 @@ public sealed record RehearsalSchedule(
         _ => true,
     }).ToValueList();
 
-    /// <summary>The first seeds of these kinds, in the order of their numbers.</summary>
+    /// <summary>Returns the lowest seeds that have one of the given kinds, in ascending order.</summary>
     public static IEnumerable<int> Seeds(ValueList<RehearsalFault> kinds, int count) =>
         Enumerable.Range(0, int.MaxValue).Where(seed => kinds.Contains(KindOf(seed))).Take(count);
 
-    /// <summary>A seed's kind.</summary>
+    /// <summary>Returns the kind of fault that a seed simulates.</summary>
     public static RehearsalFault KindOf(int seed) => s_kinds[seed % s_kinds.Length];
 
-    /// <summary>A seed's schedule.</summary>
+    /// <summary>Returns the schedule of a seed.</summary>
     public static RehearsalSchedule Of(RehearsalSubject subject, int seed)
     {
         var random = new SeedStreams(seed).Of("rehearsal");
@@ -105,11 +107,11 @@ public sealed record RehearsalSchedule(
             new(seed, kind, at, nodes.ToValueList(), about ?? "", what, device, gap, length);
     }
 
-    /// <summary>A kind as commands and reports write it: lose-node.</summary>
+    /// <summary>Returns a kind's name as used in commands and reports, such as "lose-node".</summary>
     public static string NameOf(RehearsalFault fault) => string.Concat(fault.ToString().Select((letter, index) =>
         char.IsUpper(letter) && index > 0 ? $"-{char.ToLowerInvariant(letter)}" : $"{char.ToLowerInvariant(letter)}"));
 
-    /// <summary>What happens, as a sentence without its full stop.</summary>
+    /// <summary>Describes the fault as a sentence without a final period.</summary>
     public string Describe() => Fault switch
     {
         RehearsalFault.LoseNode when Length > TimeSpan.Zero =>

@@ -4,10 +4,11 @@ using Ha.Resources.Fencing;
 
 namespace Ha.Simulation.Rehearsal;
 
-/// <summary>What is rehearsed: a configuration, and what follows from it before anything has run. Pure.</summary>
+/// <summary>The input of a failure simulation: a configuration, and the hosts, resources and timeouts derived from
+/// it.</summary>
 public sealed record RehearsalSubject
 {
-    /// <summary>More nodes than this are not rehearsed.</summary>
+    /// <summary>The maximum number of nodes that can be simulated.</summary>
     public const int MostHosts = 32;
 
     // Source: corosync.conf(5), the defaults of corosync 3.
@@ -17,7 +18,7 @@ public sealed record RehearsalSubject
     private static readonly TimeSpan s_watchdog = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_operationTimeout = TimeSpan.FromSeconds(20);
 
-    // Fence agents for a controller on the host's own board, which is without power when its host is.
+    // Fence agents for a BMC, which loses power together with its host.
     private static readonly HashSet<string> s_onBoard = new(
         [
             "ipmilan", "ipmilanplus", "idrac", "drac", "drac5", "ilo", "ilo2", "ilo3", "ilo3_ssh", "ilo4", "ilo4_ssh",
@@ -32,37 +33,40 @@ public sealed record RehearsalSubject
         Votes = votes;
     }
 
-    /// <summary>The configuration, its members numbered from 1 on.</summary>
+    /// <summary>The configuration, with the member nodes renumbered from 1.</summary>
     public Configuration Configuration { get; }
 
-    /// <summary>Names of the members, in the order written.</summary>
+    /// <summary>The names of the member nodes, in configuration order.</summary>
     public ValueList<string> Hosts { get; }
 
-    /// <summary>Their votes.</summary>
+    /// <summary>The votes of each node in <see cref="Hosts"/>.</summary>
     public ValueList<int> Votes { get; }
 
-    /// <summary>Votes that are needed.</summary>
+    /// <summary>The number of votes needed for quorum.</summary>
     public int Quorum => (Votes.Sum() / 2) + 1;
 
-    /// <summary>What shall run, fencing devices aside; for a promotable clone also its promoted instance.</summary>
+    /// <summary>The resources that should run, excluding fence devices. A promotable clone has a second entry for its
+    /// promoted instance.</summary>
     public ValueList<RehearsedResource> Resources { get; private init; }
 
-    /// <summary>The fencing devices.</summary>
+    /// <summary>The fence devices.</summary>
     public ValueList<Primitive> Devices { get; private init; }
 
-    /// <summary>How long a start, a stop or a look takes at most when all is well.</summary>
+    /// <summary>The maximum duration of a start, stop or monitor when the agent works normally.</summary>
     public TimeSpan OperationTime { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long a node may be silent before the others form without it: token and consensus.</summary>
+    /// <summary>How long a node may be silent before the others form a membership without it (corosync's token plus
+    /// consensus timeouts).</summary>
     public TimeSpan DetectionTime { get; private init; }
 
-    /// <summary>The longest stop time-out.</summary>
+    /// <summary>The longest stop timeout of any resource.</summary>
     public TimeSpan LongestStop => Longest(resource => resource.StopTimeout);
 
-    /// <summary>How long fencing of a node takes when each of its devices fails but the last.</summary>
+    /// <summary>The worst-case fencing time of any node, when all its devices but the last one fail.</summary>
     public TimeSpan LongestFencing => Hosts.Count == 0 ? TimeSpan.Zero : Hosts.Max(FencingTime);
 
-    /// <summary>How long a run waits for recovery after its last fault before it counts as none.</summary>
+    /// <summary>How long a run waits after its last fault before it counts as not recovered; at most 15
+    /// minutes.</summary>
     public TimeSpan Patience
     {
         get
@@ -73,7 +77,7 @@ public sealed record RehearsalSubject
         }
     }
 
-    /// <summary>Reads what matters out of a configuration.</summary>
+    /// <summary>Derives the simulation input from a configuration.</summary>
     public static RehearsalSubject Of(Configuration configuration)
     {
         var members = configuration.Nodes.Where(node => node.Kind == NodeKind.Member).ToList();
@@ -96,21 +100,22 @@ public sealed record RehearsalSubject
         };
     }
 
-    /// <summary>The time of each host's watchdog, where the cluster counts on those: the usual one, or as short as it
-    /// has to be.</summary>
+    /// <summary>The timeout of each host's watchdog if the cluster uses watchdog fencing: 10 s, or half of the
+    /// configured fencing-watchdog-timeout if that is shorter.</summary>
     public TimeSpan WatchdogTimeout => WatchdogPromise.Asked(Configuration) is { Ticks: > 0 } asked
         && asked < s_watchdog * 2 ? asked / 2 : s_watchdog;
 
-    /// <summary>True for a device on the board of the host that it fences.</summary>
+    /// <summary>Returns true if the fence device is a BMC, which shares the power supply of the host that it
+    /// fences.</summary>
     public static bool IsOnBoard(Primitive device) =>
         device.Agent is { Type: var type } && type.StartsWith("fence_", StringComparison.Ordinal)
         && s_onBoard.Contains(type["fence_".Length..]);
 
-    /// <summary>The greatest of a time that every resource has.</summary>
+    /// <summary>Returns the maximum of a duration over all resources; zero if there are none.</summary>
     public TimeSpan Longest(Func<RehearsedResource, TimeSpan> of) =>
         Resources.IsEmpty ? TimeSpan.Zero : Resources.Max(of);
 
-    /// <summary>How long fencing of one node takes when each of its devices fails but the last.</summary>
+    /// <summary>Returns the worst-case time to fence one node, when all its devices but the last one fail.</summary>
     public TimeSpan FencingTime(string target) => FencingDevices.Attempts(Configuration, target)
         .SelectMany(devices => devices)
         .Select(device =>
@@ -122,7 +127,8 @@ public sealed record RehearsalSubject
         })
         .Aggregate(TimeSpan.Zero, (sum, time) => sum + time);
 
-    /// <summary>A length of time as a cluster file has it; a bare number is seconds. Null where it is none.</summary>
+    /// <summary>Parses a duration from the configuration file, where a bare number means seconds. Returns null if the
+    /// text is not a duration.</summary>
     public static TimeSpan? Seconds(string? text)
     {
         if (string.IsNullOrWhiteSpace(text))
@@ -203,23 +209,23 @@ public sealed record RehearsalSubject
             && string.Equals(pair.Value, value, StringComparison.OrdinalIgnoreCase)));
 }
 
-/// <summary>A resource whose outage counts.</summary>
-/// <param name="Id">The primitive.</param>
-/// <param name="IsPromoted">Its promoted instance is meant.</param>
+/// <summary>A resource whose downtime a failure simulation measures.</summary>
+/// <param name="Id">The primitive's ID.</param>
+/// <param name="IsPromoted">True if this entry stands for the promoted instance.</param>
 public sealed record RehearsedResource(string Id, bool IsPromoted)
 {
-    /// <summary>How long a start may take.</summary>
+    /// <summary>The timeout of the start operation.</summary>
     public TimeSpan StartTimeout { get; init; }
 
-    /// <summary>How long a stop may take.</summary>
+    /// <summary>The timeout of the stop operation.</summary>
     public TimeSpan StopTimeout { get; init; }
 
-    /// <summary>How long a look may take.</summary>
+    /// <summary>The timeout of the monitor operation.</summary>
     public TimeSpan MonitorTimeout { get; init; }
 
-    /// <summary>How often it is looked at; null for never.</summary>
+    /// <summary>The shortest recurring monitor interval; null if the resource has no recurring monitor.</summary>
     public TimeSpan? MonitorInterval { get; init; }
 
-    /// <summary>As reports call it.</summary>
+    /// <summary>The name shown in reports.</summary>
     public string Name => IsPromoted ? $"{Id} (promoted)" : Id;
 }

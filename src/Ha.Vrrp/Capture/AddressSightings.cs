@@ -4,19 +4,19 @@ using Ha.Resources.Agents.Vip;
 
 namespace Ha.Vrrp.Capture;
 
-/// <summary>Which card has which address on a link, as ARP and neighbour discovery show it, told where it
-/// changes.</summary>
-/// <param name="address">Only this one; null for all.</param>
+/// <summary>Tracks which MAC address answers for each IP address on a link, from ARP and neighbor discovery, and
+/// reports changes. Used by <c>ha arp watch</c>.</summary>
+/// <param name="address">The only address to track; null for all.</param>
 public sealed class AddressSightings(VrrpAddress? address)
 {
-    // Larger links than any that is one.
+    // Bounds memory use. No real link has this many hosts.
     private const int MostKnown = 65_536;
     private const byte Icmpv6 = 58;
     private const byte Advertisement = 136;
     private const int AdvertisementBytes = 24;
     private const byte TargetCard = 2;
 
-    // Hosts that have an address are asked for it every half minute or so.
+    // An address in use is typically resolved about every 30 seconds.
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_answerTime = TimeSpan.FromSeconds(1);
 
@@ -24,8 +24,8 @@ public sealed class AddressSightings(VrrpAddress? address)
     private (TimeSpan At, string By)? _asked;
     private bool _isUnanswered;
 
-    /// <summary>Reads one frame.</summary>
-    /// <returns>What is new; nothing for most frames.</returns>
+    /// <summary>Processes one captured frame.</summary>
+    /// <returns>The changes that it reveals; empty for most frames.</returns>
     public IEnumerable<Sighting> Take(ReadOnlySpan<byte> frame, LinkType link, TimeSpan now)
     {
         var told = Look(now);
@@ -43,7 +43,7 @@ public sealed class AddressSightings(VrrpAddress? address)
         };
     }
 
-    /// <summary>Time went by: was the address asked for in vain?</summary>
+    /// <summary>Reports, once, that an ARP request for the tracked address has gone unanswered for a second.</summary>
     public List<Sighting> Look(TimeSpan now)
     {
         if (_isUnanswered || _asked is not { } asked || now - asked.At < s_answerTime)
@@ -64,7 +64,7 @@ public sealed class AddressSightings(VrrpAddress? address)
             _asked ??= (now, $"{sender}");
         }
 
-        // Who looks whether an address is free says that it has none. Source: RFC 5227, section 2.1.1.
+        // An ARP probe has the sender address 0.0.0.0 and claims nothing. Source: RFC 5227, section 2.1.1.
         return arp.Slice(14, 4).SequenceEqual((ReadOnlySpan<byte>)[0, 0, 0, 0]) ? []
             : Take(sender, FrameCodec.CardOf(arp[8..]), sender == target ? "says" : "shows", now);
     }

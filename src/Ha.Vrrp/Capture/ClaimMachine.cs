@@ -1,47 +1,48 @@
 namespace Ha.Vrrp.Capture;
 
-/// <summary>Who is seen to have something: an address, or the role of a virtual router.</summary>
-/// <param name="Owner">Who showed it last.</param>
-/// <param name="At">When.</param>
-/// <param name="Former">Who did before; empty for nobody.</param>
-/// <param name="FormerAt">When that one did last.</param>
-/// <param name="Returns">How often it went back to the one before, without a rest.</param>
+/// <summary>The observed holder of an IP address or of a virtual router's active role.</summary>
+/// <param name="Owner">The host that claimed it last.</param>
+/// <param name="At">The time of that claim.</param>
+/// <param name="Former">The previous holder; empty for none.</param>
+/// <param name="FormerAt">The time of the previous holder's last claim.</param>
+/// <param name="Returns">How many times in quick succession the claim has flipped back to the previous holder.</param>
 public sealed record Claim(string Owner, TimeSpan At, string Former, TimeSpan FormerAt, int Returns)
 {
-    /// <summary>Two have it at once.</summary>
+    /// <summary>True if two hosts hold the claim at the same time.</summary>
     public bool IsFight => Returns >= ClaimMachine.ReturnsOfFight;
 }
 
-/// <summary>What a sighting says about a claim.</summary>
+/// <summary>How an observation changed a claim.</summary>
 public enum ClaimNews
 {
-    /// <summary>What was known.</summary>
+    /// <summary>Nothing new.</summary>
     None,
 
-    /// <summary>The first sighting.</summary>
+    /// <summary>The first holder was seen.</summary>
     First,
 
-    /// <summary>Somebody else has it now.</summary>
+    /// <summary>A different host holds the claim.</summary>
     Moved,
 
-    /// <summary>It goes to and fro: two believe that they have it. Said once.</summary>
+    /// <summary>The claim keeps alternating between two hosts, so both hold it. Reported once per conflict.</summary>
     Fight,
 
-    /// <summary>One of the two has been the only one for a while.</summary>
+    /// <summary>The conflict has ended: only one of the two hosts has been seen for a while.</summary>
     Settled,
 }
 
-/// <summary>Tells a move from a fight.</summary>
+/// <summary>Distinguishes a normal move of an address or role from a conflict in which two hosts hold it.</summary>
 public static class ClaimMachine
 {
-    /// <summary>One return can be the last word of somebody who had not heard yet.</summary>
+    /// <summary>The number of flips that indicates a conflict. A single flip may be just a late packet from the
+    /// previous holder.</summary>
     public const int ReturnsOfFight = 2;
 
-    /// <summary>Somebody shows that it has the thing.</summary>
-    /// <param name="claim">What was known; null for nothing.</param>
-    /// <param name="owner">Who shows it.</param>
-    /// <param name="now">When.</param>
-    /// <param name="patience">Who was not seen for so long does not take part any more.</param>
+    /// <summary>Updates a claim with one observation.</summary>
+    /// <param name="claim">The current claim; null if there is none yet.</param>
+    /// <param name="owner">The host that was seen claiming it.</param>
+    /// <param name="now">The time of the observation.</param>
+    /// <param name="patience">A host that has not been seen for this long no longer counts as a contender.</param>
     public static (Claim Next, ClaimNews News) Step(Claim? claim, string owner, TimeSpan now, TimeSpan patience)
     {
         if (claim is null)

@@ -5,10 +5,10 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Capture;
 
-/// <summary>What a frame carries.</summary>
+/// <summary>The network protocol in a captured frame.</summary>
 public enum FrameKind
 {
-    /// <summary>Nothing that is read here.</summary>
+    /// <summary>A protocol that is not decoded.</summary>
     Other,
 
     /// <summary>ARP for IPv4.</summary>
@@ -21,52 +21,52 @@ public enum FrameKind
     Ipv6,
 }
 
-/// <summary>Where the parts of a frame are, and what its headers say. Places are octets from its beginning.</summary>
+/// <summary>The decoded headers of a frame and the positions of its parts, as byte offsets from the start of the
+/// frame.</summary>
 public readonly record struct FrameParts
 {
-    /// <summary>What it carries.</summary>
+    /// <summary>The network protocol.</summary>
     public FrameKind Kind { get; init; }
 
-    /// <summary>Its type: 0x0800 for IPv4, ...; what follows the tags.</summary>
+    /// <summary>The EtherType after any VLAN tags, such as 0x0800 for IPv4.</summary>
     public ushort EtherType { get; init; }
 
-    /// <summary>Where the sender's hardware address is; -1 for none.</summary>
+    /// <summary>The offset of the source MAC address; -1 if there is none.</summary>
     public int SourceAt { get; init; }
 
-    /// <summary>Where the receiver's is; -1 for none.</summary>
+    /// <summary>The offset of the destination MAC address; -1 if there is none.</summary>
     public int DestinationAt { get; init; }
 
-    /// <summary>The outer VLAN; -1 for none.</summary>
+    /// <summary>The outer VLAN ID; -1 if the frame is untagged.</summary>
     public int Vlan { get; init; }
 
-    /// <summary>Sender, receiver and time to live of IP.</summary>
+    /// <summary>The IP source, destination and TTL.</summary>
     public VrrpCarrier Carrier { get; init; }
 
-    /// <summary>Protocol, or next header.</summary>
+    /// <summary>The IPv4 protocol or IPv6 next header.</summary>
     public byte Protocol { get; init; }
 
-    /// <summary>Octets of the IPv4 header, options among them; 0 otherwise.</summary>
+    /// <summary>The length of the IPv4 header including options; 0 for other protocols.</summary>
     public int HeaderBytes { get; init; }
 
-    /// <summary>A piece of a packet.</summary>
+    /// <summary>True if the packet is an IPv4 fragment.</summary>
     public bool IsFragment { get; init; }
 
-    /// <summary>A piece that is not the first.</summary>
+    /// <summary>True if the packet is a fragment other than the first.</summary>
     public bool IsLaterFragment { get; init; }
 
-    /// <summary>Octets of Ethernet after the packet's own end.</summary>
+    /// <summary>The number of padding bytes after the end of the IP packet.</summary>
     public int Padding { get; init; }
 
-    /// <summary>Where the payload of ARP or IP begins.</summary>
+    /// <summary>The offset of the ARP message or the IP payload.</summary>
     public int PayloadAt { get; init; }
 
-    /// <summary>How long it is: by the IP header, and not by the frame.</summary>
+    /// <summary>The payload length according to the IP header, without padding.</summary>
     public int PayloadBytes { get; init; }
 }
 
-/// <summary>Frames of a network: Ethernet (with VLAN tags) and Linux cooked, with IPv4 (options are stepped over), IPv6
-/// or ARP in them. Sources: IEEE 802.3 and 802.1Q, RFC 791, RFC 8200, RFC 826. Finding the parts allocates
-/// nothing.</summary>
+/// <summary>Decodes Ethernet frames (with VLAN tags) and Linux cooked captures that carry IPv4, IPv6 or ARP, without
+/// allocating. IPv4 options are skipped. Sources: IEEE 802.3 and 802.1Q, RFC 791, RFC 8200, RFC 826.</summary>
 public static class FrameCodec
 {
     /// <summary>EtherType of ARP.</summary>
@@ -79,8 +79,8 @@ public static class FrameCodec
     private const int Ipv6Bytes = 40;
     private const int MaxTags = 4;
 
-    /// <summary>Finds the parts of a frame that anyone may have sent.</summary>
-    /// <returns>False when it is shorter than its headers say. Throws nothing.</returns>
+    /// <summary>Locates the parts of an untrusted frame without throwing.</summary>
+    /// <returns>False if the headers are truncated or malformed.</returns>
     public static bool TryDecode(ReadOnlySpan<byte> frame, LinkType link, out FrameParts parts)
     {
         parts = default;
@@ -128,7 +128,7 @@ public static class FrameCodec
         };
     }
 
-    /// <summary>The first six octets as people write a hardware address.</summary>
+    /// <summary>Formats the first six bytes as a colon-separated MAC address.</summary>
     public static string CardOf(ReadOnlySpan<byte> octets) => string.Create(
         CultureInfo.InvariantCulture,
         $"{octets[0]:x2}:{octets[1]:x2}:{octets[2]:x2}:{octets[3]:x2}:{octets[4]:x2}:{octets[5]:x2}");
@@ -159,7 +159,7 @@ public static class FrameCodec
             return false;
         }
 
-        // A packet that was cut off by the capture ends where the capture does.
+        // The capture's snap length may have truncated the packet.
         var end = Math.Min(total, packet.Length);
         var fragment = BinaryPrimitives.ReadUInt16BigEndian(packet[6..]);
         parts = parts with

@@ -2,31 +2,31 @@ using System.Buffers.Binary;
 
 namespace Ha.Vrrp.Capture;
 
-/// <summary>How the frames of a capture begin.</summary>
+/// <summary>The link-layer header type of a pcap file.</summary>
 public enum LinkType
 {
     /// <summary>Ethernet.</summary>
     Ethernet = 1,
 
-    /// <summary>Linux "cooked", as of `tcpdump -i any`.</summary>
+    /// <summary>Linux cooked capture (SLL), as written by <c>tcpdump -i any</c>.</summary>
     LinuxCooked = 113,
 
-    /// <summary>The second form of it.</summary>
+    /// <summary>Linux cooked capture version 2 (SLL2).</summary>
     LinuxCooked2 = 276,
 }
 
-/// <summary>One frame of a capture.</summary>
-/// <param name="Number">From 1.</param>
+/// <summary>One frame of a pcap file.</summary>
+/// <param name="Number">The frame number, starting at 1.</param>
 /// <param name="TimeNs">Nanoseconds since the first frame.</param>
-/// <param name="At">Where its octets begin in the file.</param>
-/// <param name="Length">Octets that were captured.</param>
+/// <param name="At">The offset of the frame's bytes in the file.</param>
+/// <param name="Length">The number of bytes captured.</param>
 public readonly record struct CapturedFrame(int Number, long TimeNs, int At, int Length);
 
-/// <summary>A capture file of the classic format, of either byte order, with microseconds or nanoseconds. Source: the
-/// page pcap-savefile(5).</summary>
-/// <param name="Link">How its frames begin.</param>
-/// <param name="Frames">Its frames.</param>
-/// <param name="Error">Why the file ends before its end; empty otherwise.</param>
+/// <summary>A parsed classic pcap file, in either byte order and with microsecond or nanosecond timestamps. Source:
+/// pcap-savefile(5).</summary>
+/// <param name="Link">The link-layer header type.</param>
+/// <param name="Frames">The frames that could be read.</param>
+/// <param name="Error">Why reading stopped before the end of the file; empty if it did not.</param>
 public sealed record PacketCapture(LinkType Link, IReadOnlyList<CapturedFrame> Frames, string Error)
 {
     private const int HeaderBytes = 24;
@@ -36,12 +36,12 @@ public sealed record PacketCapture(LinkType Link, IReadOnlyList<CapturedFrame> F
     private const uint Nanoseconds = 0xa1b23c4d;
     private const uint NextGeneration = 0x0a0d0d0a;
 
-    /// <summary>A file of the newer form, which is not read here.</summary>
+    /// <summary>Returns true if the file is in the pcapng format, which this class does not read.</summary>
     public static bool IsNextGeneration(ReadOnlySpan<byte> file) =>
         file.Length >= 4 && BinaryPrimitives.ReadUInt32BigEndian(file) == NextGeneration;
 
-    /// <summary>Reads a whole file.</summary>
-    /// <returns>The capture, null when it is none; and why.</returns>
+    /// <summary>Parses a whole file.</summary>
+    /// <returns>The capture, or null and the reason if the file is not a supported pcap file.</returns>
     public static (PacketCapture? Capture, string Error) Read(ReadOnlySpan<byte> file)
     {
         if (IsNextGeneration(file))
@@ -65,7 +65,7 @@ public sealed record PacketCapture(LinkType Link, IReadOnlyList<CapturedFrame> F
         return (new PacketCapture((LinkType)link, frames, error), "");
     }
 
-    // Nanoseconds of the second part of its times.
+    // Returns the nanoseconds per unit of the timestamps' fractional part, or null if the magic number is unknown.
     private static int? MagicOf(ReadOnlySpan<byte> file, out bool isBigEndian)
     {
         isBigEndian = BinaryPrimitives.ReadUInt32BigEndian(file) is Microseconds or Nanoseconds;

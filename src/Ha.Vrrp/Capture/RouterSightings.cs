@@ -4,10 +4,11 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Capture;
 
-/// <summary>Who speaks VRRP on a link, told where something changes.</summary>
+/// <summary>Tracks the VRRP routers on a link from captured frames and reports changes. Used by <c>ha vrrp
+/// watch</c>.</summary>
 public sealed class RouterSightings
 {
-    // All VRIDs of both families, and as much from strangers.
+    // Bounds memory use: twice the number of VRIDs in both address families.
     private const int MostKnown = 1024;
     private const byte AuthenticationHeader = 51;
     private const byte FullTtl = 255;
@@ -16,8 +17,8 @@ public sealed class RouterSightings
     private readonly SortedDictionary<(byte Vrid, bool IsIpv6), Router> _routers = [];
     private readonly HashSet<string> _refused = [];
 
-    /// <summary>Reads one frame.</summary>
-    /// <returns>What is new; nothing for most frames.</returns>
+    /// <summary>Processes one captured frame.</summary>
+    /// <returns>The changes that it reveals; empty for most frames.</returns>
     public IEnumerable<Sighting> Take(ReadOnlySpan<byte> frame, LinkType link, TimeSpan now)
     {
         var told = Look(now);
@@ -42,7 +43,7 @@ public sealed class RouterSightings
         return [.. told, .. Take(advert, AddressesOf(payload, advert), sender, now)];
     }
 
-    /// <summary>Time went by: who has gone silent?</summary>
+    /// <summary>Reports the routers that have newly missed three advertisement intervals.</summary>
     public List<Sighting> Look(TimeSpan now)
     {
         var told = new List<Sighting>();
@@ -111,7 +112,7 @@ public sealed class RouterSightings
         };
     }
 
-    // Version 2 may stand behind a header of IPsec. Source: RFC 2338, section 5.3.6.3.
+    // A VRRPv2 message may follow an IPsec Authentication Header. Source: RFC 2338, section 5.3.6.3.
     private static bool TryFind(ReadOnlySpan<byte> packet, byte protocol, out ReadOnlySpan<byte> message)
     {
         var header = protocol == AuthenticationHeader && packet.Length > 1 && packet[0] == VrrpCodec.Protocol

@@ -1,9 +1,9 @@
 namespace Ha.Vrrp.Capture;
 
-/// <summary>Something worth a line for whoever watches a link.</summary>
-/// <param name="At">When, as the frame that showed it.</param>
-/// <param name="Kind">What it is, in one word that stays.</param>
-/// <param name="Subject">What it is about: an address, or a virtual router.</param>
-/// <param name="By">Who did it: an address, or a card.</param>
-/// <param name="Text">A sentence.</param>
+/// <summary>One event reported by <c>ha vrrp watch</c> or <c>ha arp watch</c>.</summary>
+/// <param name="At">When it was observed, on the capture's clock.</param>
+/// <param name="Kind">A stable one-word identifier of the kind of event.</param>
+/// <param name="Subject">The address or virtual router concerned.</param>
+/// <param name="By">The IP or MAC address of the host that caused it.</param>
+/// <param name="Text">The description to display.</param>
 public sealed record Sighting(TimeSpan At, string Kind, string Subject, string By, string Text);

@@ -2,11 +2,11 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Vrrp.Cluster;
 
-/// <summary>What runs on one node, as the committed state has it. Pure.</summary>
+/// <summary>Queries the committed CIB for the resources that run on a node.</summary>
 public static class HostView
 {
-    /// <summary>A resource runs there, all of it; of a promotable clone, or of what is in one: it is promoted there.
-    /// What is being stopped or demoted counts as gone.</summary>
+    /// <summary>Returns true if all primitives of a resource run on the node. Primitives in a promotable clone must be
+    /// promoted. A primitive with a pending stop or demote counts as inactive.</summary>
     public static bool IsActive(Cib cib, string node, string resource)
     {
         var parts = new List<(string Id, bool IsPromotable)>();
@@ -19,11 +19,11 @@ public static class HostView
             part.IsPromotable ? IsPromoted(cib, node, part.Id) : IsRunning(cib, node, part.Id));
     }
 
-    /// <summary>An instance is promoted there.</summary>
+    /// <summary>Returns true if an instance of the primitive is promoted on the node.</summary>
     public static bool IsPromoted(Cib cib, string node, string primitive) =>
         Last(cib, node, primitive) is { Operation: "promote", ExitCode: 0 } or { Operation: "monitor", ExitCode: 8 };
 
-    /// <summary>Ids of the virtual routers in promotable clones.</summary>
+    /// <summary>Returns the IDs of the virtual router primitives that are inside clones.</summary>
     public static IReadOnlyList<string> Routers(Configuration configuration) =>
     [
         .. configuration.Resources.OfType<Clone>().SelectMany(clone => clone.Child switch

@@ -3,88 +3,92 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Cluster;
 
-/// <summary>The real-time process of one resource: what it can be asked. It goes on when nobody asks.</summary>
+/// <summary>The daemon's handle to the real-time VRRP process of one virtual router resource. The process keeps running
+/// without the daemon.</summary>
 public interface IRouterProcess : IDisposable
 {
-    /// <summary>What it is, as it last said by itself; null while nobody is heard.</summary>
+    /// <summary>The role that the process last reported; null while there is no connection to it.</summary>
     VirtualRouterRole? Role { get; }
 
-    /// <summary>Why it became that.</summary>
+    /// <summary>The reason for the last role change.</summary>
     RoleCause Cause { get; }
 
-    /// <summary>Looks on this host whether a router could run.</summary>
-    /// <returns>What stands against it; empty for nothing.</returns>
+    /// <summary>Checks whether a router with these parameters can run on this host.</summary>
+    /// <returns>The problem, or empty if there is none.</returns>
     string Check(ValueMap<string> parameters);
 
-    /// <summary>Starts it, and waits until it answers.</summary>
-    /// <returns>Empty, or why it does not.</returns>
+    /// <summary>Starts the process and waits until it responds.</summary>
+    /// <returns>An error message, or empty on success.</returns>
     Task<string> Begin(ValueMap<string> parameters, TimeSpan limit, CancellationToken cancel);
 
-    /// <summary>Ends it: it resigns, and its addresses go. One that does not end is killed, and its addresses waited
-    /// for.</summary>
-    /// <returns>Empty, or what is left.</returns>
+    /// <summary>Stops the process, which resigns and removes its addresses. If it does not exit, kills it and waits for
+    /// the addresses to expire.</summary>
+    /// <returns>An error message, or empty on success.</returns>
     Task<string> End(TimeSpan limit);
 
-    /// <summary>It runs with these parameters.</summary>
+    /// <summary>Returns true if the process was started with these parameters.</summary>
     bool RunsWith(ValueMap<string> parameters);
 
-    /// <summary>True while there is a process, whether it answers or not.</summary>
+    /// <summary>Returns true if the process exists, even if it does not respond.</summary>
     bool IsAlive();
 
-    /// <summary>True while an address of its parameters is set on this host.</summary>
+    /// <summary>Returns true if any address in the parameters is configured on this host.</summary>
     bool HoldsAddresses(ValueMap<string> parameters);
 
-    /// <summary>What it is now; null where it does not answer.</summary>
+    /// <summary>Queries the process's status. Returns null if it does not respond.</summary>
     Task<RouterLook?> Look(CancellationToken cancel);
 
-    /// <summary>Asks for something.</summary>
-    /// <returns>Empty, or why it is not done.</returns>
+    /// <summary>Sends an order to the process.</summary>
+    /// <returns>An error message, or empty on success.</returns>
     Task<string> Ask(RouterOrder order, CancellationToken cancel);
 
-    /// <summary>Completes when its role changes, or it comes or goes.</summary>
+    /// <summary>Completes when the role changes or the process connects or disconnects.</summary>
     Task NextNews(CancellationToken cancel);
 }
 
-/// <summary>What a real-time process says of itself.</summary>
-/// <param name="Role">Active where all of its routers are; Fault where one is.</param>
-/// <param name="HoldsAddresses">An address is set.</param>
-/// <param name="Epoch">The newest grant that it had.</param>
-/// <param name="GrantLeft">How long its grant holds; zero for none.</param>
-/// <param name="Activations">How often it became active.</param>
-/// <param name="ActivePeer">The active router that it heard last; empty for none.</param>
-/// <param name="Source">Where its adverts come from; empty for nowhere.</param>
+/// <summary>The status that a VRRP process reports.</summary>
+/// <param name="Role">Active if all its routers are active; Fault if any has a fault.</param>
+/// <param name="HoldsAddresses">True if any of its addresses is installed.</param>
+/// <param name="Epoch">The number of the newest grant that it has received.</param>
+/// <param name="GrantLeft">The time until its grant expires; zero if it has none.</param>
+/// <param name="Activations">The number of times that it has become active.</param>
+/// <param name="ActivePeer">The address of the active router that it saw last; empty for none.</param>
+/// <param name="Source">The source address of its advertisements; empty for none.</param>
 public sealed record RouterLook(
     VirtualRouterRole Role, bool HoldsAddresses, ulong Epoch, TimeSpan GrantLeft, long Activations, string ActivePeer,
     string Source);
 
-/// <summary>What a real-time process can be asked for.</summary>
+/// <summary>The orders that the daemon can send to a VRRP process. Each member lists the properties of
+/// <see cref="RouterOrder"/> that it uses.</summary>
 public enum RouterOrderKind
 {
     /// <summary>Give the addresses up, for a planned move.</summary>
     Yield,
 
-    /// <summary>Take them.</summary>
+    /// <summary>Become active, for a planned move.</summary>
     Take,
 
-    /// <summary>A grant: Epoch, Length.</summary>
+    /// <summary>Issue or renew the grant with number Epoch for the duration Length.</summary>
     Grant,
 
-    /// <summary>The grant is over.</summary>
+    /// <summary>Revoke the grant.</summary>
     CallBack,
 
-    /// <summary>IsOn: the resource that it is bound to is active here.</summary>
+    /// <summary>IsOn is true if the bound resource is active on this node.</summary>
     Bound,
 
-    /// <summary>IsOn: the partition has quorum.</summary>
+    /// <summary>IsOn is true if this partition has quorum.</summary>
     Quorum,
 
-    /// <summary>Number: place among the candidates.</summary>
+    /// <summary>Number is this node's position among the takeover candidates.</summary>
     Rank,
 
-    /// <summary>Number: resources that are missed; Weight: what is added to the priority.</summary>
+    /// <summary>Number is the count of required tracked resources that are not running; Weight is added to the
+    /// priority.</summary>
     Track,
 }
 
-/// <summary>One order.</summary>
+/// <summary>An order to a VRRP process. <see cref="RouterOrderKind"/> documents which properties each kind
+/// uses.</summary>
 public readonly record struct RouterOrder(
     RouterOrderKind Kind, bool IsOn = true, ulong Epoch = 0, TimeSpan Length = default, int Number = 0, int Weight = 0);

@@ -6,20 +6,20 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Cluster;
 
-/// <summary>Between the orders of the policy engine: what the cluster knows goes to the real-time process (grants,
-/// priorities, quorum), and what the LAN decided goes to the cluster. Nothing is said twice.</summary>
+/// <summary>Keeps a VRRP process and the cluster in sync between scheduler actions. It sends grants, priority and
+/// quorum to the process, and reports the election's result to the cluster. Only changes are sent.</summary>
 internal sealed class RouterCare(IRouterFacts facts, IRouterProcess process, TimeProvider time, Action<string> log)
 {
-    /// <summary>How often it looks though nothing happened; grants are renewed meanwhile.</summary>
+    /// <summary>The reconcile interval when no event occurs. Grants are renewed in these passes.</summary>
     public static readonly TimeSpan RoundInterval = TimeSpan.FromMilliseconds(500);
 
-    // An epoch is being formed: so long the last one counts, as far as quorum goes.
+    // While a new epoch forms, the node still counts as having quorum for this long after the last one ended.
     private static readonly TimeSpan s_forming = TimeSpan.FromSeconds(5);
 
-    // Foreign routers and the process itself are looked at by question.
+    // How often the process is polled to find out whether an external router is active.
     private static readonly TimeSpan s_lookInterval = TimeSpan.FromSeconds(1);
 
-    // What people read of a role can wait until the move is done.
+    // Delays updating the role attribute, which is only for display, until a move has finished.
     private static readonly TimeSpan s_quiet = TimeSpan.FromMilliseconds(400);
     private static readonly TimeSpan s_never = TimeSpan.FromDays(-1);
 
@@ -40,24 +40,25 @@ internal sealed class RouterCare(IRouterFacts facts, IRouterProcess process, Tim
 
     private TimeSpan Now => time.GetElapsedTime(_origin);
 
-    /// <summary>The process is another one: all is to be said again.</summary>
+    /// <summary>Clears the cached state for a new process, so that everything is sent again.</summary>
     public void Forget()
     {
         (_applied, _look, _seen, _epoch, _isReported, _begunAt) = (null, null, null, 0, false, Now);
         _lookedAt = s_never;
     }
 
-    /// <summary>A process that was there before: its grant is renewed as long as it is one.</summary>
+    /// <summary>Takes over a process that was already running. If it is an active fenced router, its grant continues to
+    /// be renewed.</summary>
     public void Adopt(ClusterRouter router, RouterLook look)
     {
         Forget();
         _epoch = router.Class == "fenced" && look.Role == VirtualRouterRole.Active ? look.Epoch : 0;
-        // What a probe finds is told by the probe.
+        // The probe's result reports the role to the cluster, so no separate report is needed.
         _isReported = look.Role == VirtualRouterRole.Active;
         _seen = look.Role;
     }
 
-    /// <summary>Begins a grant.</summary>
+    /// <summary>Records a new grant and returns the order that delivers it to the process.</summary>
     public RouterOrder BeginGrant(ClusterRouter router, ulong epoch)
     {
         (_epoch, _renewedAt) = (epoch, Now);
@@ -65,10 +66,11 @@ internal sealed class RouterCare(IRouterFacts facts, IRouterProcess process, Tim
         return new RouterOrder(RouterOrderKind.Grant, Epoch: epoch, Length: router.GrantLength);
     }
 
-    /// <summary>No grant is renewed any more.</summary>
+    /// <summary>Stops renewing the grant.</summary>
     public void EndGrant() => _epoch = 0;
 
-    /// <summary>The policy engine takes the role away.</summary>
+    /// <summary>Records a demote by the scheduler, so that <see cref="RouterHold"/> can detect if the election reverses
+    /// it.</summary>
     public void OrderedAway(VirtualRouterRole? role)
     {
         if (role == VirtualRouterRole.Active)
@@ -77,10 +79,11 @@ internal sealed class RouterCare(IRouterFacts facts, IRouterProcess process, Tim
         }
     }
 
-    /// <summary>The policy engine's order made it active: nobody need be told.</summary>
+    /// <summary>Records that a promote by the scheduler made the router active, so the role need not be reported to the
+    /// cluster.</summary>
     public void Promoted() => (_isReported, _seen, _seenAt) = (true, VirtualRouterRole.Active, Now);
 
-    /// <summary>It takes no part any more.</summary>
+    /// <summary>Stops renewing the grant and deletes this node's promotion score and role attribute.</summary>
     public async Task Leave(CancellationToken cancel)
     {
         EndGrant();
@@ -89,7 +92,7 @@ internal sealed class RouterCare(IRouterFacts facts, IRouterProcess process, Tim
             .ConfigureAwait(false);
     }
 
-    /// <summary>One look at both sides, and what follows.</summary>
+    /// <summary>Compares the cluster's state with the process's, and updates both.</summary>
     public async Task Round(ClusterRouter router, CancellationToken cancel)
     {
         _id = router.Router.Id;
@@ -147,7 +150,7 @@ internal sealed class RouterCare(IRouterFacts facts, IRouterProcess process, Tim
         };
     }
 
-    // A role that changed by itself.
+    // Records a role change that the process made on its own.
     private void Follow(VirtualRouterRole? role)
     {
         if (role == _seen)
@@ -222,7 +225,7 @@ internal sealed class RouterCare(IRouterFacts facts, IRouterProcess process, Tim
         && !facts.Nodes.Any(node => facts.Attribute(node, $"virtual-router-{_id}")?.Split(' ') is [_, var source]
             && source == peer);
 
-    // What `ha status` shows: the role, and where adverts come from.
+    // Publishes the role and the source address as a node attribute, for `ha status`.
     private async Task Say(VirtualRouterRole? role, CancellationToken cancel)
     {
         if (_look is null && role is not null)
@@ -236,7 +239,8 @@ internal sealed class RouterCare(IRouterFacts facts, IRouterProcess process, Tim
             .ConfigureAwait(false);
     }
 
-    // What is said already costs nothing; what the cluster has forgotten, as it does when a node leaves, is said again.
+    // Skips the write if the attribute already has this value. Checking the CIB restores attributes that the cluster
+    // has deleted, as it does when a node leaves.
     private async Task Tell(string name, string? value, CancellationToken cancel)
     {
         if (facts.Attribute(facts.Self, name) == value && (!_told.TryGetValue(name, out var told) || told == value))

@@ -2,11 +2,11 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Cluster;
 
-/// <summary>Keeps the policy engine and the LAN from undoing each other's decisions for ever: what the LAN takes back
-/// soon after an order stays where it is for a while, each time for longer.</summary>
-/// <param name="OrderedAwayAt">When the policy engine last took the role away; null for never.</param>
-/// <param name="Times">How often the LAN took it back in a row.</param>
-/// <param name="Until">Until when it stays.</param>
+/// <summary>Stops the scheduler and the VRRP election from endlessly reversing each other. If the election returns the
+/// active role to a node soon after a demote, the role is pinned there for a while, with exponential backoff.</summary>
+/// <param name="OrderedAwayAt">When the scheduler last demoted this node; null if no demote is being tracked.</param>
+/// <param name="Times">The number of consecutive reversals.</param>
+/// <param name="Until">When the pin expires.</param>
 public readonly record struct RouterHold(TimeSpan? OrderedAwayAt, int Times, TimeSpan Until)
 {
     private const int MostTimes = 6;
@@ -14,20 +14,22 @@ public readonly record struct RouterHold(TimeSpan? OrderedAwayAt, int Times, Tim
     private static readonly TimeSpan s_first = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_longest = TimeSpan.FromMinutes(10);
 
-    /// <summary>The policy engine took the role away.</summary>
+    /// <summary>Records a demote by the scheduler. The backoff resets if the last pin expired more than 10 minutes
+    /// ago.</summary>
     public RouterHold Ordered(TimeSpan now) => this with
     {
         OrderedAwayAt = now,
         Times = now - Until > s_longest ? 0 : Times,
     };
 
-    /// <summary>The LAN gave it back, though nobody resigned.</summary>
+    /// <summary>Records that the router became active. Pins the role if that happened through a timeout within a minute
+    /// of a demote.</summary>
     public RouterHold Taken(TimeSpan now, RoleCause cause) =>
         cause == RoleCause.Silence && OrderedAwayAt is { } at && now - at < s_undone
             ? new RouterHold(null, Math.Min(Times + 1, MostTimes), now + Length(Times))
             : this;
 
-    /// <summary>True while it stays.</summary>
+    /// <summary>Returns true while the role is pinned to this node.</summary>
     public bool IsHeld(TimeSpan now) => now < Until;
 
     private static TimeSpan Length(int times)

@@ -6,8 +6,8 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Cluster;
 
-/// <summary>One resource on this host: does what the policy engine wants, tells the real-time process what the cluster
-/// knows, and the cluster what the LAN decided.</summary>
+/// <summary>One virtual router resource on this host. Implements the agent's actions and runs the background loop that
+/// keeps the VRRP process and the cluster in sync.</summary>
 internal sealed class RouterInstance : IDisposable
 {
     private const int Ok = 0;
@@ -38,14 +38,14 @@ internal sealed class RouterInstance : IDisposable
         _ = Task.Run(() => Watch(_end.Token));
     }
 
-    /// <summary>What the configuration says now.</summary>
+    /// <summary>Updates the resource's configuration.</summary>
     public void Set(ClusterRouter router, ValueMap<string> parameters) => (_router, _parameters) = (router, parameters);
 
-    /// <summary>Could it run here?</summary>
+    /// <summary>Checks whether the router can run on this host.</summary>
     public (int Code, string Reason) Validate() =>
         _process.Check(_parameters) is { Length: > 0 } mistake ? (5, mistake) : (Ok, "");
 
-    /// <summary>Starts the process, or finds it.</summary>
+    /// <summary>Starts the VRRP process, or reuses a running one that has the same parameters.</summary>
     public async Task<(int Code, string Reason)> Start(TimeSpan limit, CancellationToken cancel)
     {
         using var turn = await Turn(cancel).ConfigureAwait(false);
@@ -73,7 +73,8 @@ internal sealed class RouterInstance : IDisposable
         return (Ok, "");
     }
 
-    /// <summary>Ends the process: what is active resigns first.</summary>
+    /// <summary>Stops the VRRP process and waits until its addresses are gone. An active router resigns
+    /// first.</summary>
     public async Task<(int Code, string Reason)> Stop(TimeSpan limit, CancellationToken cancel)
     {
         using var turn = await Turn(cancel).ConfigureAwait(false);
@@ -86,8 +87,8 @@ internal sealed class RouterInstance : IDisposable
             : (Ok, "");
     }
 
-    /// <summary>Makes it active. Class fenced: the intent is the grant, and its place among all changes the epoch.
-    /// </summary>
+    /// <summary>Makes the router active. For class "fenced", the committed promote intent is the grant, and
+    /// <paramref name="epoch"/> is the intent's position in the log.</summary>
     public async Task<(int Code, string Reason)> Promote(ulong epoch, TimeSpan limit, CancellationToken cancel)
     {
         using var turn = await Turn(cancel).ConfigureAwait(false);
@@ -137,8 +138,8 @@ internal sealed class RouterInstance : IDisposable
         return (Failed, why);
     }
 
-    /// <summary>Takes the role away: it resigns, so that whoever comes next need not wait. Class fenced: done when its
-    /// addresses are gone for sure, and never before.</summary>
+    /// <summary>Makes the router resign, so that its successor need not wait for a timeout. For class "fenced",
+    /// succeeds only after the kernel no longer has the addresses.</summary>
     public async Task<(int Code, string Reason)> Demote(TimeSpan limit, CancellationToken cancel)
     {
         using var turn = await Turn(cancel).ConfigureAwait(false);
@@ -168,7 +169,8 @@ internal sealed class RouterInstance : IDisposable
         return router.Class == "fenced" ? await AwaitRelease(limit / 3, cancel).ConfigureAwait(false) : (Ok, "");
     }
 
-    /// <summary>What is there: after a restart of the program the process is found, with its grant.</summary>
+    /// <summary>Reports the current state. After a daemon restart, adopts the running process and its grant. A process
+    /// with outdated parameters is stopped.</summary>
     public async Task<(int Code, string Reason)> Probe(CancellationToken cancel)
     {
         using var turn = await Turn(cancel).ConfigureAwait(false);
@@ -198,8 +200,9 @@ internal sealed class RouterInstance : IDisposable
         return (look.Role == VirtualRouterRole.Active ? IsPromoted : Ok, "");
     }
 
-    /// <summary>How it is. Who is active the LAN decides: that is told by itself, and is no failure.</summary>
-    /// <param name="expected">Exit code of the role that the cluster believes in.</param>
+    /// <summary>Runs the recurring monitor. Except for class "fenced", an unexpected role is not a failure, because the
+    /// election decides the role and the reconciler reports it.</summary>
+    /// <param name="expected">The exit code of the role that the cluster expects.</param>
     public (int Code, string Reason) Monitor(int expected)
     {
         if (_process.Role is not { } role)
@@ -235,7 +238,7 @@ internal sealed class RouterInstance : IDisposable
     private string Words(VirtualRouterRole? role) =>
         $"{role?.ToString().ToLowerInvariant() ?? "no answer"} ({Ha.Vrrp.Notify.RoleChange.Words(_process.Cause)})";
 
-    // The kernel has the last word.
+    // Polls the kernel until the addresses are gone, instead of trusting the process's report.
     private async Task<(int Code, string Reason)> AwaitRelease(TimeSpan limit, CancellationToken cancel)
     {
         for (var began = _time.GetTimestamp(); _process.HoldsAddresses(_parameters);)
@@ -255,6 +258,7 @@ internal sealed class RouterInstance : IDisposable
     {
         for (var began = _time.GetTimestamp(); _time.GetElapsedTime(began) < limit;)
         {
+            // Subscribe before checking the role, so that a change in between is not missed.
             var news = _process.NextNews(cancel);
             if (isSo(_process.Role))
             {

@@ -4,72 +4,74 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Cluster;
 
-/// <summary>What is known of one virtual router on this node.</summary>
+/// <summary>The facts about one virtual router on this node from which its target state is computed.</summary>
 public sealed record RouterScene
 {
-    /// <summary>What the configuration says.</summary>
+    /// <summary>The router's configuration.</summary>
     public required ClusterRouter Router { get; init; }
 
-    /// <summary>This node may act: it is in an active epoch, or its partition has quorum and just forms one.</summary>
+    /// <summary>True if this node is in an active epoch, or if its partition has quorum and is forming one.</summary>
     public required bool HasQuorum { get; init; }
 
-    /// <summary>What the real-time process is; null where it does not answer.</summary>
+    /// <summary>The VRRP process's role; null if it does not respond.</summary>
     public VirtualRouterRole? Role { get; init; }
 
-    /// <summary>Place among the candidates, in the policy engine's order: 1 for the first, 0 for none.</summary>
+    /// <summary>This node's position in the scheduler's order of candidates, starting at 1; 0 if it is not a
+    /// candidate.</summary>
     public int Rank { get; init; }
 
-    /// <summary>How many candidates there are.</summary>
+    /// <summary>The number of candidate nodes.</summary>
     public int Candidates { get; init; }
 
-    /// <summary>The resource that it is bound to is active here.</summary>
+    /// <summary>True if the bound resource is active on this node.</summary>
     public bool IsBoundHere { get; init; }
 
-    /// <summary>For each tracked resource: it is active here.</summary>
+    /// <summary>For each tracked resource, whether it is active on this node.</summary>
     public ValueList<bool> Tracked { get; init; } = [];
 
-    /// <summary>A router outside of the cluster is active.</summary>
+    /// <summary>True if a router outside the cluster is active.</summary>
     public bool IsForeignActive { get; init; }
 
-    /// <summary>It is known who is active: foreign routers had the time to be heard.</summary>
+    /// <summary>True once there has been enough time to receive advertisements from any external router.</summary>
     public bool HasListened { get; init; } = true;
 
-    /// <summary>This node has the grant.</summary>
+    /// <summary>True if this node holds the grant.</summary>
     public bool HasGrant { get; init; }
 
-    /// <summary>The LAN has undone an order just now: it stays where it is for a while.</summary>
+    /// <summary>True while the role is pinned to this node because the election reversed a demote. See
+    /// <see cref="RouterHold"/>.</summary>
     public bool IsHeldHere { get; init; }
 }
 
-/// <summary>What follows for the real-time process, and for the policy engine.</summary>
-/// <param name="Faults">Tracked resources that are missed.</param>
-/// <param name="Weight">What is added to the base priority of 100.</param>
-/// <param name="Rank">Place among the candidates.</param>
-/// <param name="IsBound">It may be active as far as the resource beside it goes.</param>
-/// <param name="HasQuorum">It may be active as far as quorum goes.</param>
-/// <param name="RenewsGrant">The grant is renewed.</param>
-/// <param name="Score">The promotion score; null for a node that must not be promoted.</param>
+/// <summary>The target settings of a VRRP process, and this node's promotion score for the scheduler.</summary>
+/// <param name="Faults">The number of required tracked resources that are not running on this node.</param>
+/// <param name="Weight">The amount added to the base priority of 100.</param>
+/// <param name="Rank">This node's position among the candidates.</param>
+/// <param name="IsBound">True if the bound resource, if any, allows the router to be active.</param>
+/// <param name="HasQuorum">True if the node has quorum.</param>
+/// <param name="RenewsGrant">True if the grant should be renewed.</param>
+/// <param name="Score">The promotion score; null if this node must not be promoted.</param>
 public sealed record RouterWish(
     int Faults, int Weight, int Rank, bool IsBound, bool HasQuorum, bool RenewsGrant, int? Score)
 {
-    /// <summary>Priority that the real-time process is made with.</summary>
+    /// <summary>The priority with which the VRRP process is started.</summary>
     public const int BasePriority = 100;
 
-    /// <summary>Between the priorities of two candidates: their skews are apart, and foreign routers fit in between.
-    /// </summary>
+    /// <summary>The priority difference between consecutive candidates. It separates their skew times and leaves room
+    /// for external routers in between.</summary>
     public const int PriorityStep = 10;
 
-    /// <summary>The promotion score of a node that is fit.</summary>
+    /// <summary>The promotion score of an eligible node.</summary>
     public const int FitScore = 100;
 
-    /// <summary>What a node is worth more that the LAN wants against the policy engine: more than any preference, less
-    /// than a person's move.</summary>
+    /// <summary>The score bonus of a node to which the role is pinned. It outweighs ordinary preferences, but not an
+    /// administrator's move.</summary>
     public const int HoldScore = 100_000;
 
-    /// <summary>Name of the attribute with a node's promotion score.</summary>
+    /// <summary>Returns the name of the node attribute that holds a resource's promotion score.</summary>
     public static string ScoreName(string resource) => $"master-{resource}";
 
-    /// <summary>Decides.</summary>
+    /// <summary>Computes the target state from the inputs.</summary>
     public static RouterWish Of(RouterScene scene)
     {
         var router = scene.Router;

@@ -7,17 +7,18 @@ using Ha.Vrrp.Daemon;
 
 namespace Ha.Vrrp.Cluster;
 
-/// <summary>ha:virtual-router: a virtual router as a promotable clone. The policy engine says who may be active and in
-/// which order; a real-time process of its own does what the network sees.</summary>
-/// <param name="facts">What it sees of the cluster.</param>
-/// <param name="processes">The process of a resource.</param>
+/// <summary>The ha:virtual-router agent, which runs a VRRP router as a promotable clone. The scheduler decides which
+/// nodes may be active and in which order; a separate real-time process speaks VRRP and manages the
+/// addresses.</summary>
+/// <param name="facts">The agent's access to the cluster state.</param>
+/// <param name="processes">Returns the process handle for a resource ID.</param>
 /// <param name="time">The clock.</param>
-/// <param name="log">Where it tells what it does.</param>
+/// <param name="log">Writes a log message.</param>
 public sealed class VirtualRouterAgent(
     IRouterFacts facts, Func<string, IRouterProcess> processes, TimeProvider time, Action<string> log)
     : IResourceAgents, IDisposable
 {
-    /// <summary>What the rest of the program knows of it.</summary>
+    /// <summary>The entry that registers this agent as a built-in agent.</summary>
     public static readonly BuiltInAgent Registration = new()
     {
         Metadata = VirtualRouterParameters.Metadata,
@@ -42,7 +43,7 @@ public sealed class VirtualRouterAgent(
             time.GetElapsedTime(began));
     }
 
-    /// <summary>Stops watching. The processes go on, and are found again.</summary>
+    /// <summary>Stops watching the VRRP processes. They keep running, and the next daemon adopts them.</summary>
     public void Dispose()
     {
         lock (_gate)

@@ -2,41 +2,44 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Vrrp.Config;
 
-/// <summary>A virtual router of a cluster, as the parameters of ha:virtual-router say it.</summary>
+/// <summary>The settings of a cluster-managed virtual router, read from the parameters of an ha:virtual-router
+/// resource.</summary>
 public sealed record ClusterRouter
 {
-    /// <summary>What the protocol and the link must know; its members are not named, since they are the nodes on which
-    /// instances run.</summary>
+    /// <summary>The VRRP and network settings. The member list is empty, because the members are the nodes that run an
+    /// instance of the resource.</summary>
     public required VrrpRouter Router { get; init; }
 
-    /// <summary>free, bound or fenced.</summary>
+    /// <summary>The router class: free, bound or fenced.</summary>
     public string Class { get; init; } = "free";
 
-    /// <summary>The resource that it is bound to; empty for none.</summary>
+    /// <summary>The ID of the resource that the router is bound to; empty for none.</summary>
     public string BoundTo { get; init; } = "";
 
-    /// <summary>Resources that must run beside it, or that change its worth.</summary>
+    /// <summary>The tracked resources, which must run on the same node or which change the node's rank as a
+    /// candidate.</summary>
     public ValueList<RouterTrack> Tracks { get; init; } = [];
 
-    /// <summary>Class free: without quorum it goes on.</summary>
+    /// <summary>For class free: true if the router keeps running without quorum.</summary>
     public bool KeepsWithoutQuorum { get; init; } = true;
 
-    /// <summary>Routers take part that are not of this cluster.</summary>
+    /// <summary>True if routers outside this cluster take part in the VRRP election.</summary>
     public bool HasForeignPeers { get; init; }
 
-    /// <summary>Priority of the first candidate; each next one has 10 less.</summary>
+    /// <summary>The VRRP priority of the best candidate node. Each following candidate gets 10 less.</summary>
     public int Priority { get; init; } = 240;
 
-    /// <summary>Class fenced: how long a grant holds that nobody renews.</summary>
+    /// <summary>For class fenced: how long a grant (the permission to be active) stays valid unless it is
+    /// renewed.</summary>
     public TimeSpan GrantLength { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Unicast addresses of all routers, ours among them; empty for multicast.</summary>
+    /// <summary>The unicast addresses of all routers, including the local one; empty for multicast.</summary>
     public ValueList<string> Unicast { get; init; } = [];
 }
 
-/// <summary>A resource of the cluster that a virtual router tracks.</summary>
-/// <param name="ResourceId">The resource.</param>
-/// <param name="Weight">What is added to the worth of a node on which it does not run; null where such a node is
-/// unfit.</param>
+/// <summary>A cluster resource that a virtual router tracks.</summary>
+/// <param name="ResourceId">The ID of the resource.</param>
+/// <param name="Weight">The amount added to the rank of a node that does not run the resource; null if such a node is
+/// ineligible.</param>
 public sealed record RouterTrack(string ResourceId, int? Weight);
 

@@ -6,15 +6,15 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Config;
 
-/// <summary>Makes of a virtual router of the cluster what one host does. Priorities and ranks come later, from the
-/// policy engine's order.</summary>
+/// <summary>Builds one host's VRRP plan for a virtual router resource of the cluster. Priority and rank are set later,
+/// from the scheduler's order of candidates.</summary>
 public static class MemberPlanner
 {
-    /// <summary>Plans.</summary>
-    /// <param name="cluster">As it was read.</param>
-    /// <param name="node">This host.</param>
-    /// <param name="addressesOf">The addresses of an interface; null when there is no such interface.</param>
-    /// <returns>The plan, null when there are mistakes; and each mistake.</returns>
+    /// <summary>Builds the plan.</summary>
+    /// <param name="cluster">The resource's parsed parameters.</param>
+    /// <param name="node">This node's name.</param>
+    /// <param name="addressesOf">Returns an interface's addresses, or null if it does not exist.</param>
+    /// <returns>The plan, or null and the error messages.</returns>
     public static (VrrpPlan? Plan, IReadOnlyList<string> Mistakes) Of(
         ClusterRouter cluster, string node, Func<string, IReadOnlyList<InterfaceAddress>?> addressesOf)
     {
@@ -49,7 +49,7 @@ public static class MemberPlanner
             : (plan with { Routers = [.. plan.Routers.Select(one => Classed(one, cluster))] }, []);
     }
 
-    /// <summary>True while one of the addresses is set on this host.</summary>
+    /// <summary>Returns true if any of the router's addresses is configured on this host.</summary>
     public static bool IsHeld(ClusterRouter cluster) => cluster.Router.Addresses.Concat(cluster.Router.MoreAddresses)
         .Any(address => VrrpAddress.TryParse(address.Text.Split(' ', '/')[0], out var parsed)
             && !parsed.IsNone && InterfaceAddresses.IsSet(parsed));

@@ -5,19 +5,19 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Config;
 
-/// <summary>Reads the routes and rules that a virtual router has beside its addresses, and says what on this host is
-/// wrong with them.</summary>
+/// <summary>Parses a virtual router's routes and policy routing rules, and validates them against this host.</summary>
 internal sealed class RoutePlanner
 {
-    // Where keepalived begins: behind what people write themselves, before the kernel's own rules.
+    // Automatic rule priorities count down from here, as in keepalived: after typical manual rules, and before the
+    // kernel's main and default rules.
     private const uint LastPlace = 16384;
 
     private readonly List<(VrrpAddressText Text, Route Route)> _routes = [];
     private readonly List<(VrrpAddressText Text, RoutingRule Rule)> _rules = [];
 
-    /// <summary>Reads them.</summary>
-    /// <param name="router">The router.</param>
-    /// <param name="mistakes">Takes what cannot be understood.</param>
+    /// <summary>Parses the routes and rules.</summary>
+    /// <param name="router">The router's configuration.</param>
+    /// <param name="mistakes">Receives a message for each entry that cannot be parsed.</param>
     public RoutePlanner(VrrpRouter router, List<string> mistakes)
     {
         foreach (var text in router.Routes)
@@ -45,7 +45,8 @@ internal sealed class RoutePlanner
         }
     }
 
-    /// <summary>Gives a router of one family what is its own; a router that is alone has all.</summary>
+    /// <summary>Returns the settings with the routes and rules of their address family. If the router has only one
+    /// family (<paramref name="isAlone"/>), it gets all of them.</summary>
     public VirtualRouterSettings AddTo(VirtualRouterSettings settings, bool isAlone)
     {
         var routes = _routes.Where(item => isAlone || IsIpv6(item.Route) == settings.IsIpv6).ToList();
@@ -58,7 +59,8 @@ internal sealed class RoutePlanner
         };
     }
 
-    /// <summary>Says which tables and interfaces of them this host does not have.</summary>
+    /// <summary>Adds an error for each routing table or interface that the routes and rules name but this host does not
+    /// have.</summary>
     public static void Check(RouterPlan plan, Func<string, bool> hasInterface, List<string> mistakes)
     {
         var (router, settings) = (plan.Source, plan.Settings);
@@ -77,7 +79,7 @@ internal sealed class RoutePlanner
         }
     }
 
-    /// <summary>Gives each rule that has none a place of its own.</summary>
+    /// <summary>Assigns a unique priority to each rule that has none.</summary>
     public static IReadOnlyList<RouterPlan> Numbered(IReadOnlyList<RouterPlan> plans)
     {
         var next = new Dictionary<bool, uint> { [false] = LastPlace, [true] = LastPlace };

@@ -3,14 +3,15 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Vrrp.Config;
 
-/// <summary>Virtual routers in a cluster file: each mistake once, where it stands.</summary>
+/// <summary>Validates the ha:virtual-router resources of a cluster configuration file. Each error is reported once, at
+/// its source position.</summary>
 public static class VirtualRouterChecks
 {
-    /// <summary>True for a virtual router.</summary>
+    /// <summary>True if the primitive uses the ha:virtual-router agent.</summary>
     public static bool IsRouter(Primitive primitive) =>
         primitive.Agent is { Class: "ha", Type: "virtual-router" };
 
-    /// <summary>Checks all of them.</summary>
+    /// <summary>Checks all virtual routers in the configuration.</summary>
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
     {
         var seen = new List<(Primitive Primitive, ClusterRouter Router)>();
@@ -41,7 +42,8 @@ public static class VirtualRouterChecks
     {
         if (primitive.Parameters.Any(set => set.Rule is not null) || primitive.TemplateId is not null)
         {
-            // What holds on which node is seen there.
+            // With rules or a template, the effective parameters are not known here. They are validated on the node
+            // that runs the router.
             return null;
         }
 

@@ -7,7 +7,7 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Vrrp.Config;
 
-/// <summary>The parameters of ha:virtual-router: their names, and how they are read.</summary>
+/// <summary>Defines and parses the parameters of the ha:virtual-router agent.</summary>
 public static class VirtualRouterParameters
 {
     private const int MaxAddresses = 255;
@@ -15,7 +15,7 @@ public static class VirtualRouterParameters
     private static readonly TimeSpan s_leastInterval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan s_mostInterval = TimeSpan.FromMilliseconds(40_950);
 
-    /// <summary>What the agent says of itself.</summary>
+    /// <summary>The agent's metadata: its parameters and actions.</summary>
     public static AgentMetadata Metadata { get; } = new()
     {
         Agent = new AgentName("ha", null, "virtual-router"),
@@ -73,10 +73,10 @@ public static class VirtualRouterParameters
         ],
     };
 
-    /// <summary>Reads them.</summary>
-    /// <param name="id">The resource.</param>
-    /// <param name="parameters">The parameters.</param>
-    /// <returns>The router, null when there are mistakes; and every mistake.</returns>
+    /// <summary>Parses and validates the parameters of a virtual router.</summary>
+    /// <param name="id">The resource ID.</param>
+    /// <param name="parameters">The parameter values by name.</param>
+    /// <returns>The router, or null if there are errors; and all errors.</returns>
     public static (ClusterRouter? Router, ValueList<ParameterMistake> Mistakes) Read(
         string id, ValueMap<string> parameters)
     {

@@ -3,35 +3,37 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Config;
 
-/// <summary>What one host does of a vrrp section.</summary>
-/// <param name="Routers">Its virtual routers: those in which it is a member, one for each family.</param>
-/// <param name="Checks">The checks that they track.</param>
-/// <param name="Groups">Which routers are active together, in the order of <paramref name="Routers"/>: each is in exactly
-/// one group, if only alone.</param>
-/// <param name="Alerts">Who is told.</param>
+/// <summary>The part of a vrrp configuration section that applies to one host.</summary>
+/// <param name="Routers">The virtual routers of which the host is a member, with one entry per address family.</param>
+/// <param name="Checks">The checks that the routers can track.</param>
+/// <param name="Groups">The sync groups, in the order of <paramref name="Routers"/>. Every router is in exactly one
+/// group, possibly alone.</param>
+/// <param name="Alerts">The alert recipients.</param>
 public sealed record VrrpPlan(
     IReadOnlyList<RouterPlan> Routers, IReadOnlyList<VrrpCheck> Checks, IReadOnlyList<RouterGroup> Groups,
     VrrpAlerts Alerts);
 
-/// <summary>One virtual router of one family on this host.</summary>
-/// <param name="Settings">What the protocol and the link must know.</param>
-/// <param name="Source">As it was written.</param>
-/// <param name="Checks">What it tracks: indexes into the plan's checks.</param>
-/// <param name="Rank">Its place among the members by priority; 0 where it is not known who the others are.</param>
-/// <param name="Members">Addresses of the other members. Where none was written, whoever speaks with the router's number
-/// counts as one.</param>
+/// <summary>One virtual router of one address family on this host.</summary>
+/// <param name="Settings">The settings for the state machine and the network layer.</param>
+/// <param name="Source">The router as written in the configuration.</param>
+/// <param name="Checks">The tracked checks, as indexes into the plan's checks.</param>
+/// <param name="Rank">This host's position among the members by priority; 0 if the other routers are not all
+/// known.</param>
+/// <param name="Members">The addresses of the other members. If empty, every sender with the router's VRID counts as a
+/// member.</param>
 public sealed record RouterPlan(
     VirtualRouterSettings Settings, VrrpRouter Source, IReadOnlyList<int> Checks, int Rank,
     VrrpAddress[] Members);
 
-/// <summary>Routers that are active together.</summary>
-/// <param name="Id">Name of the sync group; empty for a router alone.</param>
-/// <param name="First">Index of the first.</param>
-/// <param name="Count">How many.</param>
+/// <summary>A range of routers in the plan that are always active together.</summary>
+/// <param name="Id">The sync group's name; empty for a single router.</param>
+/// <param name="First">The index of the first router.</param>
+/// <param name="Count">The number of routers.</param>
 public sealed record RouterGroup(string Id, int First, int Count);
 
-/// <summary>An address of an interface.</summary>
+/// <summary>An IP address that is configured on an interface.</summary>
 /// <param name="Address">The address.</param>
-/// <param name="PrefixLength">Bits of its network.</param>
-/// <param name="IsHostsOwn">It stands there for good, and is the only one that does.</param>
+/// <param name="PrefixLength">The network prefix length.</param>
+/// <param name="IsHostsOwn">True if it is the interface's only permanent address, and therefore must not be
+/// moved.</param>
 public readonly record struct InterfaceAddress(VrrpAddress Address, int PrefixLength, bool IsHostsOwn = false);

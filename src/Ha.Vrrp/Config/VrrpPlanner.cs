@@ -8,17 +8,17 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Config;
 
-/// <summary>Makes of a vrrp section what one host does, and says what on this host is wrong with it.</summary>
+/// <summary>Builds one host's VRRP plan from a vrrp configuration section and validates it against the host.</summary>
 public static class VrrpPlanner
 {
     private const int MaxDeviceName = 15;
 
-    /// <summary>Plans.</summary>
-    /// <param name="section">As it was read.</param>
-    /// <param name="node">This host's name among the members.</param>
-    /// <param name="addressesOf">The addresses of an interface; null when there is no such interface. Without it, for a
-    /// host that is elsewhere, interfaces are not looked at.</param>
-    /// <returns>The plan, null when there are mistakes; and each mistake with its place.</returns>
+    /// <summary>Builds the plan.</summary>
+    /// <param name="section">The parsed configuration section.</param>
+    /// <param name="node">This host's name in the member lists.</param>
+    /// <param name="addressesOf">Returns an interface's addresses, or null if it does not exist. Pass null to skip the
+    /// interface checks when planning for another host.</param>
+    /// <returns>The plan, or null and the error messages with their source locations.</returns>
     public static (VrrpPlan? Plan, IReadOnlyList<string> Mistakes) Of(
         VrrpSection section, string node, Func<string, IReadOnlyList<InterfaceAddress>?>? addressesOf)
     {
@@ -61,7 +61,7 @@ public static class VrrpPlanner
         return (new VrrpPlan(ordered, checks, groups, section.Alerts), mistakes);
     }
 
-    /// <summary>True while the interfaces of this host are as a plan needs them.</summary>
+    /// <summary>Returns true if this host's interfaces currently meet the plan's requirements.</summary>
     public static bool Fits(VrrpPlan plan, Func<string, IReadOnlyList<InterfaceAddress>?> addressesOf)
     {
         var mistakes = new List<string>();
@@ -109,7 +109,7 @@ public static class VrrpPlanner
                     + "(RFC 9568, section 5.2.9); write one such as fe80::10/64 before the others");
             }
 
-            // Addresses that adverts do not name may be of any family when there is but one router.
+            // If the router has only one address family, it also gets the unadvertised addresses of the other family.
             var all = own.Concat(others.Where(address => families.Count == 1 || address.Address.IsIpv6 == isIpv6));
             var settings = SettingsOf(router, member, device, isIpv6) with
             {
@@ -132,8 +132,8 @@ public static class VrrpPlanner
         }
     }
 
-    // After a resignation the first takes over at once, the next a little later: no skew is waited for. Equal
-    // priorities go by name. Routers that are no members know of no ranks.
+    // Ranks replace the skew time: after a resignation, rank 1 takes over immediately and each further rank slightly
+    // later. Equal priorities are ordered by name. Ranks are not used with external routers, which do not support them.
     private static int RankOf(VrrpRouter router, VrrpMember self) =>
         router.Members.Count < 2 || !router.Peers.IsEmpty
             ? 0
@@ -211,7 +211,7 @@ public static class VrrpPlanner
         return addresses;
     }
 
-    // "192.0.2.1/24 dev eth1"; without a length the address stands alone.
+    // Parses "192.0.2.1/24 dev eth1". Without a prefix length, the address is a /32 or /128.
     private static (VirtualAddress? Address, string Error) AddressOf(string text, bool isAdvertised)
     {
         var words = text.Split(' ', StringSplitOptions.RemoveEmptyEntries);
@@ -282,7 +282,8 @@ public static class VrrpPlanner
     {
         if (member.Address.Length == 0)
         {
-            // Where peers are named and it is the only member, the interface's own address does.
+            // The sole member of a router with explicit peers may omit its address; the interface's address is then
+            // used.
             if (router.IsUnicast && (router.Peers.IsEmpty || router.Members.Count > 1))
             {
                 mistakes.Add($"{member.Origin}: member '{member.Node}' of router '{router.Id}' needs address = ..., since its "
@@ -301,7 +302,7 @@ public static class VrrpPlanner
         return null;
     }
 
-    // Interfaces that are tracked are checks, too.
+    // Returns the indexes of the router's checks, adding an implicit check for each tracked interface.
     private static List<int> TrackedOf(VrrpSection section, VrrpRouter router, List<VrrpCheck> checks)
     {
         var tracked = new List<int>();
@@ -376,7 +377,7 @@ public static class VrrpPlanner
         }
     }
 
-    // The routers of a group stand one after the other.
+    // Reorders the routers so that the members of each sync group are adjacent.
     private static (List<RouterPlan> Routers, List<RouterGroup> Groups) GroupsOf(IReadOnlyList<RouterPlan> routers)
     {
         var ordered = new List<RouterPlan>();

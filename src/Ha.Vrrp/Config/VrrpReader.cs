@@ -5,14 +5,14 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Vrrp.Config;
 
-/// <summary>Reads the vrrp section. What needs a live host, such as the networks of an interface, is not its
-/// question.</summary>
+/// <summary>Reads and validates the vrrp section of a configuration file. Checks that need the actual host, such as the
+/// subnets of an interface, are done elsewhere.</summary>
 public static class VrrpReader
 {
-    /// <summary>Longest password of version 2.</summary>
+    /// <summary>The maximum length of a VRRP version 2 password, in bytes.</summary>
     public const int MaxPassword = 8;
 
-    /// <summary>Shortest key of a trailer.</summary>
+    /// <summary>The minimum length of the key that signs advertisements, in bytes.</summary>
     public const int MinKey = 16;
 
     private static readonly TimeSpan s_leastInterval = TimeSpan.FromMilliseconds(10);
@@ -20,8 +20,8 @@ public static class VrrpReader
     private static readonly string[] s_roles = ["active", "backup", "fault", "stopped"];
     private static readonly TimeSpan s_mostIntervalOfVersion2 = TimeSpan.FromSeconds(255);
 
-    /// <summary>The <c>vrrp</c> section in a cluster's configuration file, where it is validated but has no effect.
-    /// </summary>
+    /// <summary>The <c>vrrp</c> section in a cluster's configuration file, where it is validated but has no
+    /// effect.</summary>
     public static AgentSection InClusterFile => new("vrrp", VrrpSchema.All)
     {
         Validate = static vrrp =>
@@ -33,11 +33,12 @@ public static class VrrpReader
         },
     };
 
-    /// <summary>Reads this section of a file.</summary>
-    /// <param name="file">Its name, for messages.</param>
-    /// <param name="bytes">The text.</param>
-    /// <param name="isClusterFile">It may have the other sections of a cluster, which are not read.</param>
-    /// <returns>The section, null when there are errors; and every mistake with its place.</returns>
+    /// <summary>Parses a file and reads its vrrp section.</summary>
+    /// <param name="file">The file name, for messages.</param>
+    /// <param name="bytes">The file's content.</param>
+    /// <param name="isClusterFile">True to allow, and ignore, the other sections of a cluster configuration
+    /// file.</param>
+    /// <returns>The section, or null if there are errors; and all diagnostics in source order.</returns>
     public static (VrrpSection? Section, IReadOnlyList<Diagnostic> Diagnostics) ReadFile(
         string file, byte[] bytes, bool isClusterFile = false)
     {
@@ -69,7 +70,6 @@ public static class VrrpReader
         return (all.Any(item => item.Severity == Severity.Error) ? null : section, all);
     }
 
-    /// <summary>Reads the section.</summary>
     internal static VrrpSection Read(FileScope vrrp)
     {
         var user = AccountOf(vrrp, "script-user");
@@ -202,7 +202,7 @@ public static class VrrpReader
         return router;
     }
 
-    // What each key may say is known; here is what they may say together.
+    // Checks the rules that involve several keys. Each key has already been validated on its own.
     private static void CheckTogether(FileScope scope, VrrpRouter router)
     {
         var interval = router.Interval;
@@ -247,7 +247,7 @@ public static class VrrpReader
         }
     }
 
-    // USER or USER:GROUP; whether they exist is the host's question.
+    // Reads USER or USER:GROUP. Whether the account exists is checked later, on the host.
     private static string AccountOf(FileScope scope, string name)
     {
         var text = scope.Text(name) ?? "";

@@ -2,10 +2,11 @@ using Ha.InformationBase.ConfigFile;
 
 namespace Ha.Vrrp.Config;
 
-/// <summary>The vrrp section: its keys. Words are those of RFC 9568.</summary>
+/// <summary>Defines the keys of the vrrp section, for the reader and for reference.conf. The terms follow RFC
+/// 9568.</summary>
 public static class VrrpSchema
 {
-    /// <summary>vrrp.</summary>
+    /// <summary>The schema of the vrrp section itself.</summary>
     public static SchemaSection Root { get; } = new("vrrp", "Virtual routers",
     [
         Of("checks", ValueKind.Object, "", "What says whether a member is fit, by id"),
@@ -15,7 +16,7 @@ public static class VrrpSchema
         Of("script-user", ValueKind.Text, "", "The account that checks and notify programs run as, USER or USER:GROUP; without it keepalived_script, or root for what root alone can change"),
     ]);
 
-    /// <summary>A check.</summary>
+    /// <summary>The schema of a check (track script, interface, process or file).</summary>
     public static SchemaSection Check { get; } = new("vrrp.checks.ID", "What says whether a member is fit: one of four",
     [
         Of("command", ValueKind.List, "", "The program and its arguments; no shell; 0 is good"),
@@ -32,7 +33,7 @@ public static class VrrpSchema
         Of("reverse", ValueKind.Boolean, "false", "What it finds good counts as bad, and the other way"),
     ]);
 
-    /// <summary>A virtual router.</summary>
+    /// <summary>The schema of a virtual router.</summary>
     public static SchemaSection Router { get; } = new("vrrp.routers.ID", "A virtual router",
     [
         Of("vrid", ValueKind.Integer, "", "Its number on the link, 1 to 255; must be there"),
@@ -69,7 +70,7 @@ public static class VrrpSchema
         Of("notify-timeout", ValueKind.Duration, "10s", "How long it may take"),
     ]);
 
-    /// <summary>A member of a virtual router.</summary>
+    /// <summary>The schema of the per-node settings of a virtual router.</summary>
     public static SchemaSection Member { get; } =
         new("vrrp.routers.ID.members.NODE", "A node that can be the virtual router",
     [
@@ -78,14 +79,14 @@ public static class VrrpSchema
         Of("address", ValueKind.Text, "", "The address that its adverts come from; with unicast members need it"),
     ]);
 
-    /// <summary>What is tracked.</summary>
+    /// <summary>The schema of a router's track section.</summary>
     public static SchemaSection Track { get; } = new("vrrp.routers.ID.track", "What must be well on the active member",
     [
         Of("checks", ValueKind.List, "", "Ids of checks"),
         Of("interfaces", ValueKind.List, "", "Interfaces that must be up"),
     ]);
 
-    /// <summary>Announcements.</summary>
+    /// <summary>The schema of a router's gratuitous ARP settings.</summary>
     public static SchemaSection Announcement { get; } = new("vrrp.routers.ID.garp", "How the addresses are announced",
     [
         Of("on-active", ValueKind.Integer, "5", "Announcements when it becomes active: 1 to 10"),
@@ -93,12 +94,12 @@ public static class VrrpSchema
         Of("refresh", ValueKind.Duration, "0", "And again and again at this interval; 0 for never"),
     ]);
 
-    /// <summary>A sync group.</summary>
+    /// <summary>The schema of a sync group.</summary>
     public static SchemaSection SyncGroup { get; } =
         new("vrrp.sync-groups.ID", "Routers that are active on the same node",
         [Of("routers", ValueKind.List, "", "Ids of routers; must be there")]);
 
-    /// <summary>Alerts.</summary>
+    /// <summary>The schema of the alerts for role changes.</summary>
     public static SchemaSection Alerts { get; } = new("vrrp.alerts", "Who is told of every change of role",
     [
         Of("fifo", ValueKind.Text, "", "A named pipe that gets a line"),
@@ -108,7 +109,7 @@ public static class VrrpSchema
         Of("smtp-to", ValueKind.List, "", "Mail: who gets it"),
     ]);
 
-    /// <summary>All of them.</summary>
+    /// <summary>All VRRP sections, in the order in which reference.conf lists them.</summary>
     public static IReadOnlyList<SchemaSection> All { get; } =
         [Root, Check, Router, Member, Track, Announcement, SyncGroup, Alerts];
 

@@ -2,220 +2,229 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Vrrp.Config;
 
-/// <summary>The vrrp section of a file: virtual routers as they were written, of all nodes.</summary>
+/// <summary>The parsed vrrp section of a configuration file. It describes the virtual routers of all nodes, not only
+/// the local one.</summary>
 public sealed record VrrpSection
 {
-    /// <summary>What can be tracked.</summary>
+    /// <summary>The checks that routers can track.</summary>
     public ValueList<VrrpCheck> Checks { get; init; } = [];
 
     /// <summary>The virtual routers.</summary>
     public ValueList<VrrpRouter> Routers { get; init; } = [];
 
-    /// <summary>Routers that are active on the same node.</summary>
+    /// <summary>The groups of routers that must be active on the same node.</summary>
     public ValueList<VrrpSyncGroup> SyncGroups { get; init; } = [];
 
-    /// <summary>Who is told of changes.</summary>
+    /// <summary>The alert recipients for role changes.</summary>
     public VrrpAlerts Alerts { get; init; } = new();
 }
 
-/// <summary>A check: a program, an interface, a process or a file, of which exactly one is set.</summary>
+/// <summary>A health check that virtual routers can track. Exactly one of the command, interface, process and file is
+/// set.</summary>
 public sealed record VrrpCheck
 {
-    /// <summary>Its id.</summary>
+    /// <summary>The check's ID.</summary>
     public required string Id { get; init; }
 
-    /// <summary>A program and its arguments: 0 is good.</summary>
+    /// <summary>The program and its arguments. Exit status 0 means success.</summary>
     public ValueList<string> Command { get; init; } = [];
 
-    /// <summary>The account that the program runs as, USER or USER:GROUP; empty where nobody said.</summary>
+    /// <summary>The account that runs the program, as USER or USER:GROUP; empty if not configured.</summary>
     public string User { get; init; } = "";
 
-    /// <summary>An interface that must be up.</summary>
+    /// <summary>A network interface that must be up.</summary>
     public string Interface { get; init; } = "";
 
-    /// <summary>A process that must run, by its name.</summary>
+    /// <summary>The name of a process that must be running.</summary>
     public string Process { get; init; } = "";
 
-    /// <summary>A file that holds a number: 0 is good.</summary>
+    /// <summary>The path of a file that contains a number. The value 0 means success.</summary>
     public string File { get; init; } = "";
 
-    /// <summary>How often it is looked at.</summary>
+    /// <summary>The interval at which the check runs.</summary>
     public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a program may take.</summary>
+    /// <summary>The timeout for the program.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>So many good results in a row make it good.</summary>
+    /// <summary>The number of consecutive successes after which the check counts as passing.</summary>
     public int Rise { get; init; } = 1;
 
-    /// <summary>So many bad ones make it bad.</summary>
+    /// <summary>The number of consecutive failures after which the check counts as failing.</summary>
     public int Fall { get; init; } = 1;
 
-    /// <summary>Not good makes the member unfit.</summary>
+    /// <summary>True if a failing check puts the router into the fault state on this member.</summary>
     public bool IsFault { get; init; } = true;
 
-    /// <summary>Else: what is added to the priority. Below 0 while it is bad, above 0 while it is good.</summary>
+    /// <summary>The amount added to the priority, if <see cref="IsFault"/> is false. A negative weight applies while
+    /// the check fails, a positive one while it passes.</summary>
     public int Weight { get; init; }
 
-    /// <summary>Good counts as bad, and the other way.</summary>
+    /// <summary>True if success counts as failure, and the reverse.</summary>
     public bool IsReversed { get; init; }
 
-    /// <summary>Where it was written.</summary>
+    /// <summary>The position of the definition in the configuration file.</summary>
     public Origin Origin { get; init; }
 }
 
-/// <summary>A virtual router.</summary>
+/// <summary>The configuration of one VRRP virtual router.</summary>
 public sealed record VrrpRouter
 {
-    /// <summary>Its id.</summary>
+    /// <summary>The router's name in the configuration.</summary>
     public required string Id { get; init; }
 
-    /// <summary>Its number on the link.</summary>
+    /// <summary>The virtual router ID (VRID), 1 to 255.</summary>
     public int Vrid { get; init; }
 
-    /// <summary>2 or 3.</summary>
+    /// <summary>The VRRP version: 2 or 3.</summary>
     public int Version { get; init; } = 3;
 
-    /// <summary>The interface that it speaks on.</summary>
+    /// <summary>The network interface on which advertisements are sent and received.</summary>
     public string Interface { get; init; } = "";
 
-    /// <summary>Addresses that adverts name.</summary>
+    /// <summary>The virtual IP addresses that are listed in advertisements.</summary>
     public ValueList<VrrpAddressText> Addresses { get; init; } = [];
 
-    /// <summary>Addresses that they do not name.</summary>
+    /// <summary>Additional virtual IP addresses that are not listed in advertisements.</summary>
     public ValueList<VrrpAddressText> MoreAddresses { get; init; } = [];
 
-    /// <summary>Routes that are there while it is active.</summary>
+    /// <summary>The routes that are installed while the router is active.</summary>
     public ValueList<VrrpAddressText> Routes { get; init; } = [];
 
-    /// <summary>Rules for routing that are there while it is active.</summary>
+    /// <summary>The routing policy rules that are installed while the router is active.</summary>
     public ValueList<VrrpAddressText> Rules { get; init; } = [];
 
-    /// <summary>How often the active one speaks.</summary>
+    /// <summary>The interval at which the active router sends advertisements.</summary>
     public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>A higher priority takes over.</summary>
+    /// <summary>True if a backup with a higher priority takes over from the active router.</summary>
     public bool Preempt { get; init; } = true;
 
-    /// <summary>But not before it has been there so long.</summary>
+    /// <summary>The time that a higher-priority backup waits before it preempts the active router.</summary>
     public TimeSpan PreemptDelay { get; init; }
 
-    /// <summary>So many intervals of silence make the active one count as gone.</summary>
+    /// <summary>The number of advertisement intervals without an advertisement after which the active router is
+    /// considered down.</summary>
     public int DownAfter { get; init; } = 3;
 
-    /// <summary>Nothing is said for so long after the start.</summary>
+    /// <summary>The time after startup during which the router takes no part in VRRP.</summary>
     public TimeSpan StartupDelay { get; init; }
 
-    /// <summary>It uses the virtual router's own hardware address.</summary>
+    /// <summary>True if the router uses the VRRP virtual MAC address.</summary>
     public bool HasVirtualMac { get; init; }
 
-    /// <summary>Packets to its addresses are taken by a member that does not own them.</summary>
+    /// <summary>True if an active router that is not the address owner accepts packets sent to the virtual IPs
+    /// (Accept_Mode in RFC 9568).</summary>
     public bool Accepts { get; init; } = true;
 
-    /// <summary>Members hear each other by unicast.</summary>
+    /// <summary>True if advertisements are sent by unicast instead of multicast.</summary>
     public bool IsUnicast { get; init; }
 
-    /// <summary>Addresses of routers that are no members.</summary>
+    /// <summary>For unicast: the addresses of routers that are not listed as members.</summary>
     public ValueList<VrrpAddressText> Peers { get; init; } = [];
 
-    /// <summary>Least time to live of what peers send; 0 where any will do.</summary>
+    /// <summary>For unicast: the minimum TTL of received advertisements; 0 accepts any.</summary>
     public int MinTtl { get; init; }
 
-    /// <summary>auto, rfc9568 or rfc5798.</summary>
+    /// <summary>The checksum variant for version 3 over IPv4: auto, rfc9568 or rfc5798.</summary>
     public string Checksum { get; init; } = "auto";
 
-    /// <summary>Password of version 2; empty for none.</summary>
+    /// <summary>The VRRP version 2 password; empty for none.</summary>
     public string Password { get; init; } = "";
 
-    /// <summary>Key of the trailer, as text; empty for none.</summary>
+    /// <summary>The key for the authentication trailer that signs advertisements; empty for none.</summary>
     public string Key { get; init; } = "";
 
-    /// <summary>off, receive, permissive or enforce.</summary>
+    /// <summary>How signatures are enforced: off, receive, permissive or enforce.</summary>
     public string KeyMode { get; init; } = "enforce";
 
-    /// <summary>The members by node.</summary>
+    /// <summary>The nodes that run this router, with their per-node settings.</summary>
     public ValueList<VrrpMember> Members { get; init; } = [];
 
-    /// <summary>Checks that are tracked.</summary>
+    /// <summary>The IDs of the tracked checks.</summary>
     public ValueList<string> TrackedChecks { get; init; } = [];
 
-    /// <summary>Interfaces that must be up.</summary>
+    /// <summary>The network interfaces that must be up.</summary>
     public ValueList<string> TrackedInterfaces { get; init; } = [];
 
-    /// <summary>Announcements when it becomes active.</summary>
+    /// <summary>The number of gratuitous ARP or unsolicited neighbor advertisement packets sent when the router becomes
+    /// active.</summary>
     public int Announcements { get; init; } = 5;
 
-    /// <summary>They are repeated after this.</summary>
+    /// <summary>The delay after which the gratuitous ARP packets are repeated once; zero for no repeat.</summary>
     public TimeSpan AnnounceRepeat { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>And at this interval; 0 for never.</summary>
+    /// <summary>The interval at which gratuitous ARP packets are resent while the router is active; zero for
+    /// never.</summary>
     public TimeSpan AnnounceRefresh { get; init; }
 
-    /// <summary>A program that is told of each change of role, and its arguments.</summary>
+    /// <summary>The program to run on every role change, with its arguments.</summary>
     public ValueList<string> Notify { get; init; } = [];
 
-    /// <summary>It is called with the words that keepalived has for it.</summary>
+    /// <summary>True if the notify program gets keepalived-style arguments.</summary>
     public bool IsNotifiedAsKeepalived { get; init; }
 
-    /// <summary>Programs that are called for one role alone, with their arguments, by the role's word.</summary>
+    /// <summary>The programs to run when the router enters a specific role, with their arguments, keyed by role
+    /// name.</summary>
     public ValueMap<ValueList<string>> NotifyOf { get; init; } = ValueMap<ValueList<string>>.Empty;
 
-    /// <summary>The account that it runs as, USER or USER:GROUP; empty where nobody said.</summary>
+    /// <summary>The account that runs the notify programs, as USER or USER:GROUP; empty if not configured.</summary>
     public string NotifyUser { get; init; } = "";
 
-    /// <summary>How long it may take.</summary>
+    /// <summary>The timeout for a notify program.</summary>
     public TimeSpan NotifyTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Where it was written.</summary>
+    /// <summary>The position of the definition in the configuration file.</summary>
     public Origin Origin { get; init; }
 
-    /// <summary>Where its keys were written; its own place for those that were not.</summary>
+    /// <summary>The source position of each key that was set.</summary>
     public ValueMap<Origin> Places { get; init; } = ValueMap<Origin>.Empty;
 
-    /// <summary>Where a key was written.</summary>
+    /// <summary>Returns the source position of a key, or of the router if the key was not set.</summary>
     public Origin PlaceOf(string key) => Places.TryGetValue(key, out var place) ? place : Origin;
 }
 
-/// <summary>An address as it was written, such as "192.0.2.1/24 dev eth1".</summary>
+/// <summary>The unparsed text of an address (such as "192.0.2.1/24 dev eth1"), route or rule, with its source
+/// position.</summary>
 public sealed record VrrpAddressText(string Text, Origin Origin);
 
-/// <summary>A node that can be the virtual router.</summary>
+/// <summary>The settings of a virtual router on one of the nodes that can run it.</summary>
 public sealed record VrrpMember
 {
-    /// <summary>The node.</summary>
+    /// <summary>The node's name.</summary>
     public required string Node { get; init; }
 
-    /// <summary>1 to 255: the highest is active.</summary>
+    /// <summary>The VRRP priority, 1 to 255. The member with the highest priority wins the election.</summary>
     public int Priority { get; init; } = 100;
 
-    /// <summary>Where it differs on this node.</summary>
+    /// <summary>The network interface on this node; empty to use the router's interface.</summary>
     public string Interface { get; init; } = "";
 
-    /// <summary>The address that its adverts come from.</summary>
+    /// <summary>The source address of this member's advertisements.</summary>
     public string Address { get; init; } = "";
 
-    /// <summary>Where it was written.</summary>
+    /// <summary>The position of the definition in the configuration file.</summary>
     public Origin Origin { get; init; }
 }
 
-/// <summary>Routers that are active on the same node.</summary>
+/// <summary>A group of virtual routers that must be active on the same node.</summary>
 public sealed record VrrpSyncGroup(string Id, ValueList<string> Routers, Origin Origin);
 
-/// <summary>Who is told of changes of role, beside the notify programs of the routers.</summary>
+/// <summary>The alert recipients for role changes, in addition to each router's notify programs.</summary>
 public sealed record VrrpAlerts
 {
-    /// <summary>A named pipe that gets a line for each.</summary>
+    /// <summary>The path of a named pipe that receives one line for each role change.</summary>
     public string Fifo { get; init; } = "";
 
-    /// <summary>An address of the web that gets a JSON object for each.</summary>
+    /// <summary>The URL that receives a JSON object for each role change.</summary>
     public string Webhook { get; init; } = "";
 
-    /// <summary>Mail: the server, HOST or HOST:PORT.</summary>
+    /// <summary>The SMTP server, as HOST or HOST:PORT.</summary>
     public string SmtpServer { get; init; } = "";
 
-    /// <summary>Mail: who sends.</summary>
+    /// <summary>The sender address of alert emails.</summary>
     public string SmtpFrom { get; init; } = "";
 
-    /// <summary>Mail: who gets it.</summary>
+    /// <summary>The recipient addresses of alert emails.</summary>
     public ValueList<string> SmtpTo { get; init; } = [];
 }

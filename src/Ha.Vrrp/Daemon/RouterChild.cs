@@ -10,8 +10,8 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Daemon;
 
-/// <summary>The real-time process of one resource: `ha vrrp member`, a process of its own that this program starts,
-/// watches over a socket, and finds again after its own restart.</summary>
+/// <summary>Manages the real-time process of one resource (<c>ha vrrp member</c>). The daemon starts it in its own
+/// session, watches it over a Unix socket, and reconnects to it after a daemon restart.</summary>
 internal sealed class RouterChild : IRouterProcess
 {
     private static readonly TimeSpan s_connectInterval = TimeSpan.FromMilliseconds(100);
@@ -30,10 +30,10 @@ internal sealed class RouterChild : IRouterProcess
     private int _role = -1;
     private int _cause;
 
-    /// <summary>Begins to look for it.</summary>
-    /// <param name="folder">Where sockets and parameters of all of them are.</param>
-    /// <param name="resource">The resource.</param>
-    /// <param name="node">This host.</param>
+    /// <summary>Starts trying to connect to the process in the background.</summary>
+    /// <param name="folder">The directory with the sockets and parameter files of all routers.</param>
+    /// <param name="resource">The resource ID.</param>
+    /// <param name="node">This node's name.</param>
     /// <param name="time">The clock.</param>
     public RouterChild(string folder, string resource, string node, TimeProvider time)
     {
@@ -111,7 +111,7 @@ internal sealed class RouterChild : IRouterProcess
         }
         catch (OperationCanceledException)
         {
-            // It hangs.
+            // The process is hung; it is killed below.
         }
 
         var began = _time.GetTimestamp();
@@ -131,7 +131,7 @@ internal sealed class RouterChild : IRouterProcess
             await Task.Delay(s_beginInterval, _time).ConfigureAwait(false);
         }
 
-        // A killed one's addresses end with their leases.
+        // If the process was killed, its addresses remain until their leases expire.
         var (_, cluster) = ReadFile();
         for (began = _time.GetTimestamp(); cluster is not null && MemberPlanner.IsHeld(cluster);)
         {
@@ -209,7 +209,8 @@ internal sealed class RouterChild : IRouterProcess
         _line.Dispose();
     }
 
-    /// <summary>The plan of a parameter file's text.</summary>
+    /// <summary>Builds the plan that the process would run with these parameters, or returns an error
+    /// message.</summary>
     internal static (VrrpPlan? Plan, string Mistake) PlanOf(string resource, string node, ValueMap<string> parameters)
     {
         var (cluster, mistakes) = VirtualRouterParameters.Read(resource, parameters);
@@ -247,7 +248,7 @@ internal sealed class RouterChild : IRouterProcess
         }
     }
 
-    // Its number may be another process's by now.
+    // Returns the PID from the PID file, after checking the command line in case the PID has been reused.
     private int? ProcessId()
     {
         try
@@ -273,7 +274,7 @@ internal sealed class RouterChild : IRouterProcess
             catch (Exception e) when (
                 e is IOException or SocketException or OperationCanceledException or JsonException)
             {
-                // Nobody is there, or it ended.
+                // The process is not running or has exited. Retry below.
             }
 
             if (Interlocked.Exchange(ref _role, -1) >= 0)
@@ -287,7 +288,7 @@ internal sealed class RouterChild : IRouterProcess
             }
             catch (OperationCanceledException)
             {
-                // The end.
+                // Disposed; the loop ends.
             }
         }
     }
@@ -337,7 +338,8 @@ internal sealed class RouterChild : IRouterProcess
     private void Raise() => Interlocked.Exchange(
         ref _news, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
 
-    // Both families of a router are one: all active, or unfit when one is.
+    // Combines the roles of the IPv4 and IPv6 instances: Fault if either has a fault, and Active only if all are
+    // active.
     private static VirtualRouterRole Together(IEnumerable<VirtualRouterRole> roles)
     {
         var all = roles.ToList();

@@ -3,7 +3,8 @@ using System.Text.Json;
 
 namespace Ha.Vrrp.Daemon;
 
-/// <summary>Questions to a real-time process, one after the other, over a connection that stays.</summary>
+/// <summary>Sends requests to a VRRP process, one at a time, over a persistent connection to its control
+/// socket.</summary>
 internal sealed class RouterLine(string control) : IDisposable
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(2);
@@ -13,14 +14,14 @@ internal sealed class RouterLine(string control) : IDisposable
     private NetworkStream? _stream;
     private StreamReader? _reader;
 
-    /// <summary>Asks, and waits for the answer.</summary>
-    /// <returns>A line of JSON; or null, and why there is none.</returns>
+    /// <summary>Sends a request and waits for the reply.</summary>
+    /// <returns>One line of JSON, or null and an error message.</returns>
     public async Task<(string? Text, string Error)> Ask(VrrpRequest request, CancellationToken cancel)
     {
         await _gate.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
-            // The first try may find the connection of a process that is gone.
+            // Retry once, because the cached connection may belong to a process that has exited.
             for (var attempt = 0; attempt < 2; attempt++)
             {
                 try

@@ -8,8 +8,8 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Daemon;
 
-/// <summary>The process's socket: a request is a line of JSON, and so is its answer. The node speaks to it, and `ha
-/// vrrp show`. Only root reaches it.</summary>
+/// <summary>The control socket of the VRRP process, used by the daemon and by <c>ha vrrp show</c>. Each request and
+/// response is one line of JSON. Only root can connect.</summary>
 internal sealed class VrrpControl : IDisposable
 {
     private const int LongestLine = 4096;
@@ -23,8 +23,9 @@ internal sealed class VrrpControl : IDisposable
     private readonly ConcurrentDictionary<Socket, BlockingCollection<string>> _watchers = new();
     private volatile bool _isEnding;
 
-    /// <summary>Takes the socket.</summary>
-    /// <exception cref="LinkException">Another process has it, or the folder cannot be written.</exception>
+    /// <summary>Binds the socket, replacing a stale one.</summary>
+    /// <exception cref="LinkException">Another process is using the socket, or its directory is not
+    /// writable.</exception>
     public VrrpControl(string path, VrrpProcess process)
     {
         (_path, _process) = (path, process);
@@ -47,14 +48,15 @@ internal sealed class VrrpControl : IDisposable
         }
     }
 
-    /// <summary>Listens from now on.</summary>
+    /// <summary>Starts accepting connections.</summary>
     public void Start()
     {
         _socket.Listen(Backlog);
         new Thread(Accept) { IsBackground = true, Name = "control" }.Start();
     }
 
-    /// <summary>Tells whoever watches.</summary>
+    /// <summary>Sends an event to all watching clients. The event is dropped for a client whose queue is
+    /// full.</summary>
     public void Tell(in LinkEvent what, string router)
     {
         if (_watchers.IsEmpty)
@@ -94,7 +96,7 @@ internal sealed class VrrpControl : IDisposable
         }
         catch (SocketException)
         {
-            // Nobody is there any more.
+            // The socket is stale.
             return;
         }
 
@@ -146,7 +148,7 @@ internal sealed class VrrpControl : IDisposable
         }
         catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException)
         {
-            // Whoever asked is gone.
+            // The client disconnected.
         }
     }
 

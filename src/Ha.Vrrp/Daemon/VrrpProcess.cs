@@ -11,8 +11,9 @@ using Ha.Vrrp.Track;
 
 namespace Ha.Vrrp.Daemon;
 
-/// <summary>`ha vrrp run`: virtual routers without a cluster. The two real-time threads do what the network sees; here
-/// is all that may wait: checks, notices, the log, the socket.</summary>
+/// <summary>The process that runs virtual routers, for <c>ha vrrp run</c> and <c>ha vrrp member</c>. Two real-time
+/// threads handle the network. This class handles everything that may block: track checks, notify scripts, logging and
+/// the control socket.</summary>
 internal sealed class VrrpProcess : IAsyncDisposable
 {
     private static readonly TimeSpan s_verifyInterval = TimeSpan.FromMinutes(1);
@@ -32,18 +33,18 @@ internal sealed class VrrpProcess : IAsyncDisposable
     private Thread? _events;
     private volatile bool _isEnding;
 
-    /// <summary>Opens what the plan needs.</summary>
+    /// <summary>Opens the sockets that the routers need.</summary>
     /// <param name="host">This host's name.</param>
-    /// <param name="plan">The plan.</param>
-    /// <param name="socket">Where it listens.</param>
-    /// <param name="log">Where it tells.</param>
-    /// <param name="board">What it shares with its guard; null for no guard.</param>
-    /// <exception cref="LinkException">The host does not let us.</exception>
+    /// <param name="plan">The routers to run.</param>
+    /// <param name="socket">The path of the control socket.</param>
+    /// <param name="log">The log.</param>
+    /// <param name="board">The memory shared with the guard process; null if there is no guard.</param>
+    /// <exception cref="LinkException">A socket or interface cannot be set up.</exception>
     public VrrpProcess(string host, VrrpPlan plan, string socket, ConsoleLog log, GuardBoard? board = null)
     {
         (_host, _plan, _log) = (host, plan, log);
 
-        // One process for one socket: whoever comes second touches nothing.
+        // Bind the control socket first. It acts as a lock, so a second process fails before it changes anything.
         _control = new VrrpControl(socket, this);
         try
         {
@@ -61,21 +62,23 @@ internal sealed class VrrpProcess : IAsyncDisposable
         _notices = new RoleNotices(plan, host, text => _log.Write(LogLevel.WarningLevel, "notify", text));
     }
 
-    /// <summary>Where it keeps what the kernel's settings were before.</summary>
+    /// <summary>Returns the path of the file that saves the original kernel settings.</summary>
     public static string MemoryOf(string socket) => $"{socket}.before";
 
-    /// <summary>It ended to be started again: an interface is another one.</summary>
+    /// <summary>True if the process is exiting in order to be restarted, because a network interface was
+    /// recreated.</summary>
     public bool IsOutdated { get; private set; }
 
-    /// <summary>The plan.</summary>
+    /// <summary>The routers and checks that this process runs.</summary>
     public VrrpPlan Plan => _plan;
 
-    /// <summary>Tells a router that something happened.</summary>
+    /// <summary>Queues an event for a router. Returns false if the real-time thread's queue is full.</summary>
     public bool Tell(int router, in VirtualRouterEvent what) => _link.Tell(router, what);
 
-    /// <summary>What the cluster tracks, beside the checks of the plan.</summary>
-    /// <param name="faults">Resources that are missed.</param>
-    /// <param name="weight">What is added to the priorities.</param>
+    /// <summary>Sets the state of the cluster resources that the routers track, which is added to the results of their
+    /// own checks.</summary>
+    /// <param name="faults">The number of tracked resources that are down.</param>
+    /// <param name="weight">The adjustment to the routers' priorities.</param>
     public void TrackOutside(int faults, int weight)
     {
         for (var router = 0; router < _plan.Routers.Count; router++)
@@ -84,10 +87,10 @@ internal sealed class VrrpProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>What it is now.</summary>
+    /// <summary>Returns the current state of all routers.</summary>
     public VrrpReply View() => VrrpView.Of(_host, _plan, _link, _tracks.States, VrrpLink.Now);
 
-    /// <summary>Runs until <see cref="Leave"/>.</summary>
+    /// <summary>Runs until <see cref="Leave"/> is called.</summary>
     public async Task Run()
     {
         foreach (var problem in _link.Problems)
@@ -100,7 +103,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
             _log.Write(LogLevel.WarningLevel, "link", unlocked);
         }
 
-        // Where that may not be, the loop says so.
+        // The result is ignored; the router loop reports if real-time priority is denied.
         _ = RealTime.PreferAll();
         GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
         if (!_link.IsAwaited)
@@ -121,7 +124,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
         await _ended.Task.ConfigureAwait(false);
     }
 
-    /// <summary>Ends it cleanly: whatever is active resigns.</summary>
+    /// <summary>Requests a clean shutdown, in which active routers give up the master role.</summary>
     public void Leave() => _ended.TrySetResult();
 
     /// <inheritdoc/>
@@ -256,7 +259,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
         _control.Tell(what, settings.Id);
     }
 
-    // The same reason of the same router is a line every few seconds, however often it happens.
+    // Rate-limits logging to one line in each interval for the same router and reason.
     private bool IsNews(in LinkEvent what)
     {
         var key = (what.Router, what.Kind == LinkEventKind.Discarded ? what.Number : -what.Number);
@@ -275,7 +278,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
         _ => LogLevel.WarningLevel,
     };
 
-    /// <summary>A note as words.</summary>
+    /// <summary>Returns the log text for a router's note.</summary>
     internal static string WordsOf(VirtualRouterNote note) => note switch
     {
         VirtualRouterNote.LowerActive => "a lower router thinks that it is active, too",

@@ -4,7 +4,8 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Daemon;
 
-/// <summary>The virtual routers of one process. Schema ha/vrrp/1; it only grows.</summary>
+/// <summary>The status of all virtual routers in one process. Schema ha/vrrp/1: fields may be added, but never changed
+/// or removed.</summary>
 internal sealed record VrrpReply
 {
     public string Schema { get; init; } = "ha/vrrp/1";
@@ -15,86 +16,87 @@ internal sealed record VrrpReply
 
     public required VrrpHostReply Timing { get; init; }
 
-    /// <summary>Packets of the protocol's number that were for none of the routers, such as CARP's.</summary>
+    /// <summary>The number of IP protocol 112 packets that matched no router, such as CARP packets.</summary>
     public long Foreign { get; init; }
 }
 
-/// <summary>What the node gives the process of a resource: who it is, and the parameters as the cluster has them.
-/// </summary>
+/// <summary>The parameter file that the daemon writes for a resource's VRRP process: the resource ID, the node name and
+/// the resource's parameters.</summary>
 internal sealed record VrrpMemberFile(string Resource, string Node, SortedDictionary<string, string> Parameters);
 
-/// <summary>One virtual router.</summary>
+/// <summary>The status of one virtual router.</summary>
 internal sealed record VrrpRouterReply
 {
     public required string Id { get; init; }
 
-    /// <summary>active, backup, fault, stopped.</summary>
+    /// <summary>One of "active", "backup", "fault" and "stopped".</summary>
     public required string Role { get; init; }
 
-    /// <summary>Seconds since it is in this role.</summary>
+    /// <summary>The seconds since the last role change.</summary>
     public required double Since { get; init; }
 
     public required int Vrid { get; init; }
 
     public required int Version { get; init; }
 
-    /// <summary>ipv4 or ipv6.</summary>
+    /// <summary>Either "ipv4" or "ipv6".</summary>
     public required string Family { get; init; }
 
     public required string Interface { get; init; }
 
-    /// <summary>With what trackers add.</summary>
+    /// <summary>The effective priority, including the checks' weights.</summary>
     public required int Priority { get; init; }
 
     public required int ConfiguredPriority { get; init; }
 
-    /// <summary>The interval that is used, in milliseconds: the configured one, or the host's floor.</summary>
+    /// <summary>The effective advertisement interval in milliseconds: the configured one or the host's floor, whichever
+    /// is longer.</summary>
     public required double IntervalMs { get; init; }
 
     public required IReadOnlyList<string> Addresses { get; init; }
 
-    /// <summary>Our address as sender; empty for none.</summary>
+    /// <summary>The source address of advertisements; empty for none.</summary>
     public required string Source { get; init; }
 
-    /// <summary>The active router that was heard last; empty for none.</summary>
+    /// <summary>The address of the active router that was seen last; empty for none.</summary>
     public required string ActivePeer { get; init; }
 
     public required int ActivePriority { get; init; }
 
-    /// <summary>Failed checks that make it unfit.</summary>
+    /// <summary>The number of failed checks that make the router ineligible.</summary>
     public required int Faults { get; init; }
 
     public string SyncGroup { get; init; } = "";
 
-    /// <summary>free, bound or fenced.</summary>
+    /// <summary>One of "free", "bound" and "fenced".</summary>
     public string Class { get; init; } = "free";
 
-    /// <summary>Its addresses are set.</summary>
+    /// <summary>True if the router's addresses are installed.</summary>
     public bool Holds { get; init; }
 
-    /// <summary>The newest grant that it had; 0 for none.</summary>
+    /// <summary>The number of the newest grant received; 0 for none.</summary>
     public ulong Epoch { get; init; }
 
-    /// <summary>How long its grant holds, in milliseconds; 0 for none.</summary>
+    /// <summary>The milliseconds until the grant expires; 0 if there is none.</summary>
     public double GrantMs { get; init; }
 
     public required IReadOnlyList<VrrpCheckReply> Checks { get; init; }
 
     public required IReadOnlyDictionary<string, long> Counters { get; init; }
 
-    /// <summary>Adverts that were not taken, by reason.</summary>
+    /// <summary>The counts of discarded advertisements, by reason.</summary>
     public required IReadOnlyDictionary<string, long> Discarded { get; init; }
 }
 
-/// <summary>A check of a router.</summary>
+/// <summary>The result of one check that a router tracks.</summary>
 internal sealed record VrrpCheckReply(string Id, bool Good, int Weight);
 
-/// <summary>How this host keeps time.</summary>
+/// <summary>Scheduling latency and garbage collection statistics of the VRRP process.</summary>
 internal sealed record VrrpHostReply
 {
     public required bool RealTime { get; init; }
 
-    /// <summary>Wake-ups measured.</summary>
+    /// <summary>The number of timer wake-ups measured.</summary>
     public required long Measured { get; init; }
 
     public required double LateP50Us { get; init; }
@@ -105,7 +107,7 @@ internal sealed record VrrpHostReply
 
     public required double LateWorstUs { get; init; }
 
-    /// <summary>The shortest interval that it can keep.</summary>
+    /// <summary>The shortest advertisement interval that this host can sustain, in milliseconds.</summary>
     public required double FloorMs { get; init; }
 
     public required int Collections { get; init; }
@@ -113,43 +115,45 @@ internal sealed record VrrpHostReply
     public required double CollectionsUs { get; init; }
 }
 
-/// <summary>What is asked of the process: one JSON object on a line.</summary>
+/// <summary>A request on the control socket, sent as one line of JSON.</summary>
 internal sealed record VrrpRequest
 {
-    /// <summary>show, watch, yield, take, grant, call-back, released, bound, quorum, rank, track, end.</summary>
+    /// <summary>The command: show, watch, yield, take, grant, call-back, released, bound, quorum, rank, track or
+    /// end.</summary>
     public string Do { get; init; } = "";
 
-    /// <summary>Id of a router; empty for all.</summary>
+    /// <summary>The ID of the router; empty for all routers.</summary>
     public string Router { get; init; } = "";
 
-    /// <summary>Epoch of a grant.</summary>
+    /// <summary>The number of a grant.</summary>
     public ulong Epoch { get; init; }
 
-    /// <summary>The epoch that must be released first.</summary>
+    /// <summary>The number of the grant that must be released first.</summary>
     public ulong Awaits { get; init; }
 
-    /// <summary>How long a grant holds, in milliseconds from now.</summary>
+    /// <summary>The grant's duration in milliseconds, counted from receipt.</summary>
     public long LengthMs { get; init; }
 
-    /// <summary>Yes or no.</summary>
+    /// <summary>The flag of commands such as "bound" and "quorum".</summary>
     public bool On { get; init; }
 
-    /// <summary>A rank; of track, how many tracked resources of the cluster are missed.</summary>
+    /// <summary>For "rank", the rank. For "track", the number of required tracked resources that are not
+    /// running.</summary>
     public int Number { get; init; }
 
-    /// <summary>Of track: what is added to the priority.</summary>
+    /// <summary>For "track", the amount added to the priority.</summary>
     public int Weight { get; init; }
 }
 
-/// <summary>What became of it.</summary>
+/// <summary>The reply to a request that changes state.</summary>
 internal sealed record VrrpAnswer(bool Ok, string Error);
 
-/// <summary>A change, for whoever watches.</summary>
+/// <summary>An event that is streamed to clients after a "watch" request.</summary>
 internal sealed record VrrpEventReply(
     string Event, string Router, string From, string To, string Cause, int Priority, double AtSeconds, string Note,
     RoleCause Code = default);
 
-/// <summary>JSON of the above: one line each.</summary>
+/// <summary>Source-generated JSON serialization for the control protocol and the parameter file.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(VrrpReply))]
 [JsonSerializable(typeof(VrrpMemberFile))]

@@ -8,14 +8,13 @@ using Ha.Vrrp.Track;
 
 namespace Ha.Vrrp.Daemon;
 
-/// <summary>What the virtual routers are, for programs and for people.</summary>
+/// <summary>Builds the status of the virtual routers, as a JSON reply and as text.</summary>
 internal static class VrrpView
 {
     private const double NsPerUs = 1000;
     private const double NsPerMs = 1_000_000;
     private const double NsPerSecond = 1_000_000_000;
 
-    /// <summary>The view.</summary>
     public static VrrpReply Of(string host, VrrpPlan plan, VrrpLink link, IReadOnlyList<TrackState?> checks,
         long now) =>
         new()
@@ -26,7 +25,7 @@ internal static class VrrpView
             Foreign = link.Strangers,
         };
 
-    /// <summary>A table of the routers.</summary>
+    /// <summary>Formats the routers as a table, for <c>ha vrrp ls</c>.</summary>
     public static string Table(VrrpReply reply)
     {
         var text = new StringBuilder();
@@ -40,7 +39,7 @@ internal static class VrrpView
         return text.ToString();
     }
 
-    /// <summary>One router with all that is known.</summary>
+    /// <summary>Formats all details of one router, for <c>ha vrrp show</c>.</summary>
     public static string Details(VrrpReply reply, VrrpRouterReply router)
     {
         var text = new StringBuilder();

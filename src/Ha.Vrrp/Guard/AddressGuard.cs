@@ -6,8 +6,9 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Guard;
 
-/// <summary>Keeps the addresses of a dead process for a moment, tells the others, and takes the addresses away when
-/// somebody else is heard or the moment is over. A process that comes back meanwhile takes them over.</summary>
+/// <summary>Briefly keeps the virtual IPs of a dead VRRP process alive and resigns on its behalf. Removes the addresses
+/// when another router advertises or the hold time ends. A restarted process takes them over if it arrives
+/// first.</summary>
 internal sealed class AddressGuard : IDisposable
 {
     private const long RenewIntervalNs = 400 * LinkClock.Millisecond;
@@ -22,28 +23,28 @@ internal sealed class AddressGuard : IDisposable
     private readonly List<Held> _held = [];
     private long _renewAt;
 
-    /// <summary>Prepares it.</summary>
-    /// <param name="plan">The plan of the process.</param>
-    /// <param name="board">What that process says of itself.</param>
-    /// <param name="tell">Takes a line for the log.</param>
+    /// <summary>Creates an idle guard.</summary>
+    /// <param name="plan">The VRRP process's plan.</param>
+    /// <param name="board">The memory that is shared with that process.</param>
+    /// <param name="tell">Writes a log message.</param>
     public AddressGuard(VrrpPlan plan, GuardBoard board, Action<string> tell) =>
         (_plan, _board, _tell) = (plan, board, tell);
 
-    /// <summary>It keeps nothing.</summary>
+    /// <summary>True if the guard holds no addresses.</summary>
     public bool IsIdle => _held.Count == 0;
 
-    /// <summary>What is to be polled while it keeps something.</summary>
+    /// <summary>The sockets to poll for advertisements while addresses are held.</summary>
     public IEnumerable<int> Descriptors => _held.Select(held => held.Router.Port.Socket.Descriptor);
 
-    /// <summary>When it wants to look again.</summary>
+    /// <summary>When <see cref="Look"/> must be called next.</summary>
     public long NextDeadline => _held.Aggregate(
         IsIdle ? VirtualRouterTimes.Never : _renewAt,
         (next, held) => Math.Min(
             next, held.IsResigned ? held.Plan.DropAt : Math.Min(held.Plan.ResignAt, held.Plan.DropAt)));
 
-    /// <summary>The process is dead: what it kept is kept here.</summary>
-    /// <param name="diedAt">When it died.</param>
-    /// <param name="restarts">A new one will be started.</param>
+    /// <summary>Takes over the addresses that the dead process held.</summary>
+    /// <param name="diedAt">When the process died.</param>
+    /// <param name="restarts">True if a new process will be started.</param>
     public void Begin(long diedAt, bool restarts)
     {
         for (var index = 0; index < _plan.Routers.Count; index++)
@@ -67,7 +68,7 @@ internal sealed class AddressGuard : IDisposable
             }
             catch (LinkException e)
             {
-                // Its device is gone, and the addresses with it; or the kernel's lease ends them.
+                // Either the interface is gone along with the addresses, or their leases will expire.
                 _ = _board.TryPass(index, AddressHolder.Guard, AddressHolder.Nobody);
                 _tell($"the addresses of '{settings.Id}' cannot be kept: {e.Message}");
             }
@@ -77,7 +78,7 @@ internal sealed class AddressGuard : IDisposable
         Look(LinkClock.Now);
     }
 
-    /// <summary>No process comes any more: everybody is told now.</summary>
+    /// <summary>Resigns immediately for all held routers, because no new process will start.</summary>
     public void GiveUp()
     {
         foreach (var held in _held)
@@ -88,7 +89,8 @@ internal sealed class AddressGuard : IDisposable
         Look(LinkClock.Now);
     }
 
-    /// <summary>Hears whoever speaks, and does what is due.</summary>
+    /// <summary>Reads pending advertisements and performs the resignations, removals and lease renewals that are
+    /// due.</summary>
     public void Look(long now)
     {
         for (var at = _held.Count - 1; at >= 0; at--)
@@ -115,7 +117,7 @@ internal sealed class AddressGuard : IDisposable
         }
     }
 
-    /// <summary>Removes the devices with virtual MACs.</summary>
+    /// <summary>Deletes the macvlan devices that carry the virtual MAC addresses.</summary>
     public void RemoveDevices()
     {
         foreach (var settings in _plan.Routers.Select(router => router.Settings).Where(one => one.UsesVirtualMac))

@@ -8,30 +8,30 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Ha.Vrrp.Guard;
 
-/// <summary>Who keeps the addresses of a virtual router on this host.</summary>
+/// <summary>The process that is responsible for a virtual router's addresses on this host.</summary>
 public enum AddressHolder
 {
-    /// <summary>They are not here.</summary>
+    /// <summary>The addresses are not installed.</summary>
     Nobody,
 
-    /// <summary>The process that speaks for the router.</summary>
+    /// <summary>The VRRP process.</summary>
     Process,
 
-    /// <summary>The guard: that process is dead.</summary>
+    /// <summary>The guard, because the VRRP process has died.</summary>
     Guard,
 }
 
-/// <summary>What must be known of a router to go on for it.</summary>
-/// <param name="Holder">Who keeps its addresses.</param>
-/// <param name="IntervalCs">The interval of its last advert, in centiseconds.</param>
-/// <param name="AdvertAt">When that advert was sent, by <see cref="LinkClock"/>.</param>
-/// <param name="Own">From which address.</param>
-/// <param name="WithPseudoHeader">With which checksum.</param>
+/// <summary>The state that the guard needs to act for a router whose process has died.</summary>
+/// <param name="Holder">The process responsible for the addresses.</param>
+/// <param name="IntervalCs">The interval in the last advertisement, in centiseconds.</param>
+/// <param name="AdvertAt">When that advertisement was sent, on <see cref="LinkClock"/>.</param>
+/// <param name="Own">Its source address.</param>
+/// <param name="WithPseudoHeader">True if its checksum included the pseudo-header.</param>
 public readonly record struct HeldRouter(
     AddressHolder Holder, int IntervalCs, long AdvertAt, VrrpAddress Own, bool WithPseudoHeader);
 
-/// <summary>A page of memory that the guard and the process behind it share. It is on no disk: whoever writes to it
-/// never waits, and nothing is left of it when both are gone. Writing allocates nothing.</summary>
+/// <summary>Memory that the guard and the VRRP process share, with one slot per router. It is backed by a memfd, so
+/// writes never wait for a disk and nothing remains after both processes exit. Writes do not allocate.</summary>
 public sealed unsafe partial class GuardBoard : IDisposable
 {
     private const int HeadBytes = 64;
@@ -51,18 +51,19 @@ public sealed unsafe partial class GuardBoard : IDisposable
         _view.SafeMemoryMappedViewHandle.AcquirePointer(ref _start);
     }
 
-    /// <summary>How many routers it is for.</summary>
+    /// <summary>The number of router slots.</summary>
     public int Routers { get; }
 
-    /// <summary>Number of the guard's process.</summary>
+    /// <summary>The PID of the guard.</summary>
     public int GuardProcess { get; }
 
-    /// <summary>How another process of the same user finds it.</summary>
+    /// <summary>The identifier, "PID:descriptor", with which another process of the same user opens this
+    /// memory.</summary>
     public string Name => string.Create(
         CultureInfo.InvariantCulture, $"{GuardProcess}:{_file.SafeFileHandle.DangerousGetHandle()}");
 
-    /// <summary>Makes one for a plan.</summary>
-    /// <exception cref="LinkException">The kernel does not let us.</exception>
+    /// <summary>Creates the shared memory for a plan.</summary>
+    /// <exception cref="LinkException">The kernel refused to create it.</exception>
     public static GuardBoard Create(VrrpPlan plan)
     {
         var descriptor = LinkSocket.Check(MemoryFile("ha-vrrp", CloseOnExec), "make memory to share");
@@ -73,10 +74,10 @@ public sealed unsafe partial class GuardBoard : IDisposable
         return board;
     }
 
-    /// <summary>Opens that of a guard.</summary>
-    /// <param name="name">Its <see cref="Name"/>.</param>
-    /// <param name="plan">The plan of this process: it must be the guard's.</param>
-    /// <exception cref="LinkException">There is none, or it is of another plan.</exception>
+    /// <summary>Opens the shared memory of a running guard.</summary>
+    /// <param name="name">The memory's <see cref="Name"/>.</param>
+    /// <param name="plan">This process's plan, which must match the guard's.</param>
+    /// <exception cref="LinkException">The guard does not exist or has a different plan.</exception>
     public static GuardBoard Open(string name, VrrpPlan plan)
     {
         if (name.Split(':') is not [var process, var number]
@@ -108,7 +109,7 @@ public sealed unsafe partial class GuardBoard : IDisposable
         }
     }
 
-    /// <summary>What it says of a router.</summary>
+    /// <summary>Reads a router's slot.</summary>
     public HeldRouter Of(int router)
     {
         var slot = SlotOf(router);
@@ -117,23 +118,23 @@ public sealed unsafe partial class GuardBoard : IDisposable
             new VrrpAddress(new UInt128(slot->High, slot->Low), slot->IsIpv6 != 0), slot->WithPseudoHeader != 0);
     }
 
-    /// <summary>Calls when the guard's process has ended, however it did.</summary>
+    /// <summary>Invokes a callback on a background thread when the guard process exits for any reason.</summary>
     public void WhenGuardEnds(Action then) => new Thread(() =>
     {
         SpawnedProcess.WaitForEnd(GuardProcess);
         then();
     }) { IsBackground = true, Name = "guard" }.Start();
 
-    /// <summary>Gives addresses from one holder to another.</summary>
-    /// <returns>False when they were not with <paramref name="from"/>; then nothing is changed.</returns>
+    /// <summary>Atomically transfers responsibility for a router's addresses.</summary>
+    /// <returns>False, without a change, if the holder was not <paramref name="from"/>.</returns>
     public bool TryPass(int router, AddressHolder from, AddressHolder to) =>
         Interlocked.CompareExchange(ref SlotOf(router)->Holder, (int)to, (int)from) == (int)from;
 
-    /// <summary>This process sets addresses, or has taken them away.</summary>
+    /// <summary>Records that the VRRP process is installing a router's addresses or has removed them.</summary>
     public void Hold(int router, bool isHeld) => Volatile.Write(
         ref SlotOf(router)->Holder, (int)(isHeld ? AddressHolder.Process : AddressHolder.Nobody));
 
-    /// <summary>An advert was sent.</summary>
+    /// <summary>Records the parameters of the advertisement that was just sent.</summary>
     public void Sent(int router, int intervalCs, bool withPseudoHeader, VrrpAddress own, long at)
     {
         var slot = SlotOf(router);
@@ -150,7 +151,8 @@ public sealed unsafe partial class GuardBoard : IDisposable
     {
         _view.SafeMemoryMappedViewHandle.ReleasePointer();
 
-        // The view would write its pages back first, which the kernel refuses for memory that is locked.
+        // Close the handle first. Otherwise disposing the view flushes its pages, which the kernel refuses for locked
+        // memory.
         _view.SafeMemoryMappedViewHandle.Dispose();
         _view.Dispose();
         _map.Dispose();
@@ -159,7 +161,7 @@ public sealed unsafe partial class GuardBoard : IDisposable
 
     private static long SizeOf(int routers) => HeadBytes + ((long)routers * sizeof(Slot));
 
-    // FNV-1a: two plans with the same routers have the same number.
+    // An FNV-1a hash that is equal for plans with the same routers, addresses and routes.
     private static ulong FingerprintOf(VrrpPlan plan)
     {
         var hash = 14695981039346656037UL;

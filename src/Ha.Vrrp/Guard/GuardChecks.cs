@@ -2,60 +2,64 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Guard;
 
-/// <summary>What the guard does with the addresses of a dead process. Times by the monotonic clock, in
-/// nanoseconds.</summary>
-/// <param name="ResignAt">When everybody is told that the router goes; Never for not at all.</param>
-/// <param name="DropAt">When the addresses go at the latest: somebody who is heard makes them go at once.</param>
+/// <summary>The guard's schedule for the addresses of a dead process, in monotonic nanoseconds.</summary>
+/// <param name="ResignAt">When to send the priority 0 advertisement; Never to send none.</param>
+/// <param name="DropAt">When to remove the addresses at the latest. An advertisement from another router removes them
+/// immediately.</param>
 public readonly record struct GuardPlan(long ResignAt, long DropAt);
 
-/// <summary>The guard's decisions: how long the addresses of a process that was killed may stay, and when the others
-/// are told.</summary>
+/// <summary>The guard's decisions: how long the addresses of a killed VRRP process stay, when to resign on its behalf,
+/// and whether to restart it.</summary>
 public static class GuardChecks
 {
-    /// <summary>A killed process's addresses are gone after this.</summary>
+    /// <summary>The maximum time for which a killed process's addresses are kept.</summary>
     public const long LongestHoldNs = 2_500_000_000;
 
-    /// <summary>A new process is waited for no longer than this, however long the interval is.</summary>
+    /// <summary>The maximum time to wait for a restarted process before resigning, regardless of the advertisement
+    /// interval.</summary>
     public const long LongestWaitNs = 1_500_000_000;
 
-    /// <summary>So much a new process needs to be there, on a host that is not idle. With an interval in which it
-    /// cannot be back before anybody misses it, nobody waits for it.</summary>
+    /// <summary>The time that a new process needs to start on a busy host. If two advertisement intervals are shorter
+    /// than this, the guard resigns immediately instead of waiting.</summary>
     public const long RestartNs = 600_000_000;
 
-    /// <summary>So many deaths within <see cref="DeathWindowNs"/> are too many.</summary>
+    /// <summary>The process is not restarted once it has died this many times within
+    /// <see cref="DeathWindowNs"/>.</summary>
     public const int MostDeaths = 5;
 
-    /// <summary>With this a process ends that is to be started again at once: its host has changed. Source: EX_TEMPFAIL
-    /// of sysexits.h.</summary>
+    /// <summary>The exit code with which the process requests an immediate restart because the host's interfaces have
+    /// changed. Source: EX_TEMPFAIL in sysexits.h.</summary>
     public const int StartAgain = 75;
 
-    /// <summary>The time in which deaths are counted.</summary>
+    /// <summary>The sliding window in which deaths are counted.</summary>
     public const long DeathWindowNs = 60_000_000_000;
 
-    // Others miss an active router after three intervals.
+    // Stay below the three intervals after which backups take over.
     private const int IntervalsToWait = 2;
 
-    /// <summary>What to do with the addresses of one router.</summary>
-    /// <param name="settings">The router.</param>
-    /// <param name="held">What its process left.</param>
-    /// <param name="diedAt">When that process ended.</param>
-    /// <param name="restarts">A new one is being started.</param>
+    /// <summary>Returns the guard's schedule for one router's addresses.</summary>
+    /// <param name="settings">The router's configuration.</param>
+    /// <param name="held">The state that the dead process left in shared memory.</param>
+    /// <param name="diedAt">When the process died.</param>
+    /// <param name="restarts">True if a new process is being started.</param>
     public static GuardPlan PlanOf(VirtualRouterSettings settings, in HeldRouter held, long diedAt, bool restarts)
     {
         var intervalNs = held.IntervalCs == 0
             ? settings.IntervalNs : held.IntervalCs * VirtualRouterTimes.CentisecondNs;
 
-        // It was frozen before it was killed: the kernel's lease has ended its addresses, or ends them, and others may
-        // have them.
+        // If the process was frozen before it died, its address leases have expired or are about to, and another router
+        // may already be active.
         var wasFrozen = diedAt - held.AdvertAt > settings.DownTimerAdverts * intervalNs;
 
-        // Its grant was the process's: without one nobody may have these addresses, not for a moment.
+        // A fenced router's grant died with its process, and the addresses must not be held without a grant, even
+        // briefly.
         if (settings.Class == VipClass.Fenced || wasFrozen)
         {
             return new GuardPlan(VirtualRouterTimes.Never, diedAt);
         }
 
-        // One that is bound to a resource comes back as a backup: it is told by the cluster what runs here.
+        // Wait only for a "free" router. A "bound" router restarts as a backup, because it must first learn from the
+        // cluster whether its resource runs here.
         var patience = IntervalsToWait * intervalNs;
         var resignAt = restarts && settings.Class == VipClass.Free && patience >= RestartNs
             ? Math.Clamp(held.AdvertAt + patience, diedAt, diedAt + LongestWaitNs)
@@ -63,9 +67,9 @@ public static class GuardChecks
         return new GuardPlan(resignAt, diedAt + LongestHoldNs);
     }
 
-    /// <summary>Is a new process started after so many deaths?</summary>
-    /// <param name="deaths">When the processes died, the last one too.</param>
-    /// <param name="now">Now.</param>
+    /// <summary>Returns true if the restart limit has not been reached.</summary>
+    /// <param name="deaths">The times of all deaths, including the latest.</param>
+    /// <param name="now">The current time.</param>
     public static bool MayRestart(IEnumerable<long> deaths, long now) =>
         deaths.Count(at => now - at < DeathWindowNs) < MostDeaths;
 }

@@ -4,17 +4,17 @@ using Ha.Vrrp.Network;
 
 namespace Ha.Vrrp.Guard;
 
-/// <summary>Starts the process that speaks for the virtual routers, and stands behind it: when it is killed, its
-/// addresses stay until a new one is there or somebody else has them, for three seconds at most.</summary>
+/// <summary>The guard: starts and supervises the VRRP process. If that process is killed, its addresses stay until a
+/// restarted process or another host takes over, for at most three seconds.</summary>
 public sealed class GuardedProcess : IDisposable
 {
-    // What is told of a process that a signal ended.
+    // The exit code that is reported for a process that was killed by a signal.
     private const int FailedCode = 1;
     private const long LongestWaitNs = 60 * LinkClock.Second;
 
-    // The runtime holds up all threads when it exchanges code for faster code, and does so from a thread of normal
-    // priority: on busy processors the adverts would wait for it.
-    // Garbage is collected once in 32 MB (the number is hexadecimal), which takes this process most of a day.
+    // Disable tiered compilation: the runtime suspends all threads to swap in optimized code, and does so from a
+    // normal-priority thread, so advertisements would stall on a busy host. The gen0 size is 32 MB (the value is
+    // hexadecimal), which the process takes most of a day to fill.
     private static readonly Dictionary<string, string> s_settings = new()
     {
         ["DOTNET_TieredCompilation"] = "0", ["DOTNET_GCgen0size"] = "2000000",
@@ -31,13 +31,13 @@ public sealed class GuardedProcess : IDisposable
     private readonly List<long> _deaths = [];
     private volatile bool _isEnding;
 
-    /// <summary>Prepares it.</summary>
-    /// <param name="plan">The plan of the process.</param>
-    /// <param name="program">The program that is started.</param>
-    /// <param name="arguments">Its arguments; the guard's name is put behind them.</param>
-    /// <param name="memory">The file in which the process keeps what the kernel's settings were.</param>
-    /// <param name="tell">Takes a line for the log.</param>
-    /// <exception cref="LinkException">The host does not let us.</exception>
+    /// <summary>Prepares the guard without starting the process.</summary>
+    /// <param name="plan">The VRRP process's plan.</param>
+    /// <param name="program">The executable to start.</param>
+    /// <param name="arguments">Its arguments; the name of the shared memory is appended.</param>
+    /// <param name="memory">The file in which the process saves the original sysctl values.</param>
+    /// <param name="tell">Writes a log message.</param>
+    /// <exception cref="LinkException">The shared memory cannot be created.</exception>
     public GuardedProcess(
         VrrpPlan plan, string program, IReadOnlyList<string> arguments, string memory, Action<string> tell)
     {
@@ -46,15 +46,16 @@ public sealed class GuardedProcess : IDisposable
         _guard = new AddressGuard(_plan, _board, tell);
     }
 
-    /// <summary>Ends the process cleanly; called by any thread.</summary>
+    /// <summary>Requests a clean shutdown of the process. Safe to call from any thread.</summary>
     public void End()
     {
         _isEnding = true;
         _asked.Raise();
     }
 
-    /// <summary>Runs until the process has ended by itself, or was asked to.</summary>
-    /// <returns>What it ended with.</returns>
+    /// <summary>Supervises the process, restarting it if needed, until it has exited and no addresses are
+    /// held.</summary>
+    /// <returns>The last exit code.</returns>
     public int Run()
     {
         _ = RealTime.EnterAlone(RealTime.GuardPriority);
@@ -105,7 +106,7 @@ public sealed class GuardedProcess : IDisposable
         _asked.Dispose();
     }
 
-    // A process that ended cleanly has done it already.
+    // Removes devices and nftables rules, and restores sysctls. After a clean exit the process has already done this.
     private void CleanUp()
     {
         _guard.RemoveDevices();

@@ -3,8 +3,8 @@ using Ha.Resources.Linux.Processes;
 
 namespace Ha.Vrrp.Guard;
 
-/// <summary>A child process that shares our input and output, and whose end is seen at once. Sources: posix_spawn(3),
-/// pidfd_open(2), waitid(2).</summary>
+/// <summary>A child process that inherits the standard streams and whose exit can be polled through a pidfd. Sources:
+/// posix_spawn(3), pidfd_open(2), waitid(2).</summary>
 internal sealed unsafe class SpawnedProcess : IDisposable
 {
     private const int ExitedByItself = 1;
@@ -14,14 +14,14 @@ internal sealed unsafe class SpawnedProcess : IDisposable
 
     private SpawnedProcess(int process) => (_process, Descriptor) = (process, Watch(process));
 
-    /// <summary>It can be read when the process has ended.</summary>
+    /// <summary>The pidfd, which becomes readable when the process exits.</summary>
     public int Descriptor { get; }
 
-    /// <summary>Starts a program with our environment.</summary>
-    /// <param name="program">Its path.</param>
+    /// <summary>Starts a program with this process's environment.</summary>
+    /// <param name="program">The path of the executable.</param>
     /// <param name="arguments">Its arguments.</param>
-    /// <param name="settings">What its environment has beside ours, or in place of it.</param>
-    /// <returns>Null when it cannot be started.</returns>
+    /// <param name="settings">Environment variables to add or override.</param>
+    /// <returns>Null if it cannot be started.</returns>
     public static SpawnedProcess? Start(
         string program, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> settings)
     {
@@ -47,7 +47,7 @@ internal sealed unsafe class SpawnedProcess : IDisposable
         return error == 0 ? new SpawnedProcess(child) : null;
     }
 
-    /// <summary>Waits until a process that is no child of ours has ended.</summary>
+    /// <summary>Blocks until a process exits. The process need not be a child.</summary>
     public static void WaitForEnd(int process)
     {
         var descriptor = Watch(process);
@@ -62,7 +62,7 @@ internal sealed unsafe class SpawnedProcess : IDisposable
         }
     }
 
-    /// <summary>Asks it to end, once.</summary>
+    /// <summary>Sends SIGTERM, on the first call only.</summary>
     public void Terminate()
     {
         if (!_isTerminated)
@@ -72,9 +72,9 @@ internal sealed unsafe class SpawnedProcess : IDisposable
         }
     }
 
-    /// <summary>Has it ended?</summary>
-    /// <param name="exitCode">With what, when it ended by itself.</param>
-    /// <param name="signal">What ended it; 0 when it did so itself.</param>
+    /// <summary>Returns true if the process has exited, without reaping it.</summary>
+    /// <param name="exitCode">The exit code; -1 if a signal killed the process.</param>
+    /// <param name="signal">The signal that killed it; 0 if it exited normally.</param>
     public bool TryEnd(out int exitCode, out int signal)
     {
         var end = default(NativeProcess.ChildEnd);
@@ -86,7 +86,8 @@ internal sealed unsafe class SpawnedProcess : IDisposable
         return result == 0 && end.ProcessId != 0;
     }
 
-    /// <summary>Reaps it once it has ended, on an ordinary thread: see <see cref="Ha.Vrrp.Network.RealTime"/>.</summary>
+    /// <summary>Reaps the process once it has exited. This must not happen on a real-time thread; see
+    /// <see cref="Network.RealTime"/>.</summary>
     public void Dispose() => new Thread(() =>
     {
         var end = default(NativeProcess.ChildEnd);

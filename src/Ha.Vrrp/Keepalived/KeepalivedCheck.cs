@@ -3,16 +3,18 @@ using Ha.Hocon;
 
 namespace Ha.Vrrp.Keepalived;
 
-/// <summary>A check on its way here. Each router may weigh it in its own way, so there may be several of one.</summary>
-/// <param name="Name">Its id.</param>
-/// <param name="Entries">What it looks at, and how.</param>
-/// <param name="Weight">What it adds to the priority; 0 for none.</param>
-/// <param name="IsReversed">Good counts as bad.</param>
+/// <summary>A VRRP check (track script, process, file or interface) being imported from keepalived.conf. Each router
+/// may give the check its own weight, so one keepalived check can become several checks.</summary>
+/// <param name="Name">The check's ID.</param>
+/// <param name="Entries">The HOCON keys that define what is checked and how.</param>
+/// <param name="Weight">The amount added to the router's priority; 0 for none.</param>
+/// <param name="IsReversed">True if success counts as failure, and the reverse.</param>
 internal sealed record KeepalivedCheck(string Name, List<(string, HoconValue)> Entries, int Weight, bool IsReversed)
 {
     private const int Most = 253;
 
-    /// <summary>The same with "N [reverse|noreverse]"; null, with a problem told, where that is no weight.</summary>
+    /// <summary>Returns a copy with the weight given as "N [reverse|noreverse]". Records an error and returns null if N
+    /// is not a valid weight.</summary>
     public KeepalivedCheck? With(KeepalivedFile file, KeepalivedStatement statement, IReadOnlyList<string> words)
     {
         var isReversed = words.Contains("reverse") || (IsReversed && !words.Contains("noreverse"));
@@ -25,14 +27,14 @@ internal sealed record KeepalivedCheck(string Name, List<(string, HoconValue)> E
             : null;
     }
 
-    /// <summary>A name that says how it differs from the one that it was made of.</summary>
+    /// <summary>Returns a copy whose name is <paramref name="name"/> plus a suffix for the weight, such as "-down20" or
+    /// "-reverse-up10".</summary>
     public KeepalivedCheck Named(string name) => this with
     {
         Name = string.Create(
             CultureInfo.InvariantCulture, $"{name}-{(IsReversed ? "reverse-" : "")}{(Weight < 0 ? "down" : "up")}{Math.Abs(Weight)}"),
     };
 
-    /// <summary>It in our words.</summary>
     public HoconObject ToHocon()
     {
         List<(string, HoconValue)> entries = [.. Entries];
@@ -50,13 +52,13 @@ internal sealed record KeepalivedCheck(string Name, List<(string, HoconValue)> E
     }
 }
 
-/// <summary>A vrrp_sync_group on its way here.</summary>
-/// <param name="Name">Its id.</param>
-/// <param name="Routers">Its routers.</param>
-/// <param name="HasWeights">Its routers' own checks may change their priority; else keepalived leaves such checks out.
-/// </param>
-/// <param name="Tracks">What it tracks for all of them.</param>
-/// <param name="Notices">Whom it tells.</param>
+/// <summary>A keepalived vrrp_sync_group being imported.</summary>
+/// <param name="Name">The group's ID.</param>
+/// <param name="Routers">The names of the group's VRRP instances.</param>
+/// <param name="HasWeights">True if the routers' own weighted checks may change their priority. Otherwise keepalived
+/// ignores such checks.</param>
+/// <param name="Tracks">The track_* statements that apply to all routers of the group.</param>
+/// <param name="Notices">The group's notify* statements.</param>
 internal sealed record KeepalivedGroup(
     string Name, IReadOnlyList<string> Routers, bool HasWeights, IReadOnlyList<KeepalivedStatement> Tracks,
     IReadOnlyList<KeepalivedStatement> Notices);

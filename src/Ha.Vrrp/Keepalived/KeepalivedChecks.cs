@@ -2,12 +2,12 @@ using Ha.Hocon;
 
 namespace Ha.Vrrp.Keepalived;
 
-/// <summary>Scripts, tracked processes and tracked files, as checks.</summary>
+/// <summary>Converts keepalived's track scripts, tracked processes and tracked files to VRRP checks.</summary>
 internal static class KeepalivedChecks
 {
     private const string ShellLetters = "|&;<>";
 
-    /// <summary>vrrp_script.</summary>
+    /// <summary>Converts a vrrp_script block.</summary>
     public static KeepalivedCheck OfScript(KeepalivedFile file, KeepalivedStatement script) => Of(
         file, script, (statement, check) =>
         {
@@ -37,17 +37,17 @@ internal static class KeepalivedChecks
             }
         });
 
-    /// <summary>vrrp_track_process.</summary>
+    /// <summary>Converts a vrrp_track_process block.</summary>
     public static KeepalivedCheck OfProcess(KeepalivedFile file, KeepalivedStatement process) => Of(
         file, process, (statement, check) =>
             TakeOne(file, statement, "process", statement.Value[(statement.Value.LastIndexOf('/') + 1)..], check));
 
-    /// <summary>vrrp_track_file.</summary>
+    /// <summary>Converts a vrrp_track_file block.</summary>
     public static KeepalivedCheck OfFile(KeepalivedFile file, KeepalivedStatement tracked) => Of(
         file, tracked, (statement, check) =>
             TakeOne(file, statement, "file", statement.Value, check), weight: 1);
 
-    // Every check may have a weight; what else it has is its own.
+    // Handles "weight", which all kinds of check share, and passes every other statement to the callback.
     private static KeepalivedCheck Of(
         KeepalivedFile file, KeepalivedStatement block, Action<KeepalivedStatement, List<(string, HoconValue)>> take,
         int weight = 0)
@@ -81,11 +81,12 @@ internal static class KeepalivedChecks
         }
     }
 
-    // No shell runs here: what needs one says so. The best known check, "is there such a process", needs no program.
+    // Checks are run without a shell, so a command with shell operators is wrapped in /bin/sh -c. The common "killall
+    // -0 NAME" and "pidof NAME" scripts become built-in process checks.
     private static void TakeCommand(
         KeepalivedFile file, KeepalivedStatement statement, List<(string, HoconValue)> check)
     {
-        // Without quotes a script is its first word alone.
+        // As in keepalived, an unquoted script consists of its first word only.
         var text = statement.Value;
         var words = KeepalivedWords.OfCommand(text);
         if (ProcessOf(words) is { } process)

@@ -3,12 +3,12 @@ using Ha.Hocon;
 
 namespace Ha.Vrrp.Keepalived;
 
-/// <summary>What is collected while a keepalived.conf is carried over.</summary>
+/// <summary>Accumulates the settings, checks, routers and errors found while a keepalived.conf is imported.</summary>
 internal sealed class KeepalivedFile(string node, List<string> notes)
 {
     public string Node => node;
 
-    /// <summary>vrrp_version: what instances are that do not say.</summary>
+    /// <summary>The global vrrp_version: the default for instances without a version of their own.</summary>
     public int Version { get; set; } = 2;
 
     public string AnnounceDelay { get; set; } = "";
@@ -23,7 +23,7 @@ internal sealed class KeepalivedFile(string node, List<string> notes)
 
     public string Fifo { get; set; } = "";
 
-    /// <summary>script_user: USER or USER:GROUP.</summary>
+    /// <summary>The global script_user, as USER or USER:GROUP.</summary>
     public string ScriptUser { get; set; } = "";
 
     public List<string> MailTo { get; } = [];
@@ -46,12 +46,13 @@ internal sealed class KeepalivedFile(string node, List<string> notes)
         }
     }
 
-    /// <summary>A number of seconds, with a point perhaps.</summary>
+    /// <summary>Parses a number of seconds, which may have a fraction and must be below 100,000.</summary>
     public static bool TrySeconds(string text, out decimal seconds) =>
         decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out seconds)
         && seconds < 100_000;
 
-    /// <summary>Seconds of keepalived as a duration of ours.</summary>
+    /// <summary>Converts a keepalived number of seconds to a HOCON duration. Records an error and returns null if the
+    /// text is invalid.</summary>
     public HoconValue? Seconds(KeepalivedStatement statement, string text)
     {
         if (TrySeconds(text, out var seconds))
@@ -63,7 +64,8 @@ internal sealed class KeepalivedFile(string node, List<string> notes)
         return null;
     }
 
-    /// <summary>A whole number.</summary>
+    /// <summary>Parses an integer in the given inclusive range. Records an error and returns null if the text is
+    /// invalid.</summary>
     public HoconValue? Number(KeepalivedStatement statement, string text, int least, int most)
     {
         if (int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
@@ -76,10 +78,11 @@ internal sealed class KeepalivedFile(string node, List<string> notes)
         return null;
     }
 
-    /// <summary>"user USER [GROUP]" as USER:GROUP.</summary>
+    /// <summary>Converts "user USER [GROUP]" to USER:GROUP.</summary>
     public static string Account(KeepalivedStatement statement) => string.Join(':', statement.Words.Skip(1).Take(2));
 
-    /// <summary>A command's words, with the whole path of its program: it is looked for where it runs.</summary>
+    /// <summary>Splits a command into arguments. A program without an absolute path is run through /usr/bin/env, so
+    /// that PATH is searched at run time.</summary>
     public static IReadOnlyList<string> Command(string text) => KeepalivedWords.OfCommand(text) switch
     {
         [['/', ..], ..] words => words,
@@ -88,7 +91,7 @@ internal sealed class KeepalivedFile(string node, List<string> notes)
 
     public static HoconValue Texts(IEnumerable<string> texts) => HoconWriter.List(texts.Select(HoconWriter.Text));
 
-    /// <summary>The whole file.</summary>
+    /// <summary>Returns the complete converted configuration.</summary>
     public HoconObject ToHocon()
     {
         List<(string, HoconValue)> vrrp = [];

@@ -3,17 +3,18 @@ using Ha.Hocon;
 
 namespace Ha.Vrrp.Keepalived;
 
-/// <summary>What became of a keepalived.conf.</summary>
-/// <param name="Text">A file for `ha vrrp run`; empty when there is no virtual router in it.</param>
-/// <param name="Notes">What could not be carried over, or has another form now: "LINE: words".</param>
-/// <param name="Problems">What must be mended before it runs.</param>
+/// <summary>The result of importing a keepalived.conf.</summary>
+/// <param name="Text">A configuration file for <c>ha vrrp run</c>; empty if the input has no virtual router.</param>
+/// <param name="Notes">Statements that were dropped or changed, each as "LINE: message".</param>
+/// <param name="Problems">Errors that must be fixed before the result can be used.</param>
 public sealed record KeepalivedResult(string Text, IReadOnlyList<string> Notes, IReadOnlyList<string> Problems);
 
-/// <summary>Makes a file of virtual routers of keepalived's configuration: instances, sync groups, scripts, tracked
-/// files and processes. Its health checkers and balancing are another trade, and are named as left out.</summary>
+/// <summary>Converts a keepalived configuration to a virtual router configuration file: instances, sync groups,
+/// scripts, and tracked files and processes. Load balancing and its health checkers are not supported and are reported
+/// as dropped.</summary>
 public static class KeepalivedImport
 {
-    // What changes nothing here: we do it anyway, or it tunes what we do not have.
+    // Keywords that are dropped silently: the behavior is either always on or tunes a feature that does not exist here.
     private static readonly HashSet<string> s_harmless = new(StringComparer.Ordinal)
     {
         "router_id", "dynamic_interfaces", "vrrp_rt_priority", "vrrp_priority",
@@ -22,12 +23,13 @@ public static class KeepalivedImport
         "vmac_xmit_base", "accept", "native_ipv6", "checker_priority", "default_interface", "process_names",
     };
 
-    /// <summary>Makes it.</summary>
-    /// <param name="text">keepalived.conf.</param>
-    /// <param name="node">The name of the host that it is of.</param>
+    /// <summary>Imports a keepalived.conf without reading included files.</summary>
+    /// <param name="text">The content of keepalived.conf.</param>
+    /// <param name="node">The name of the host that the file belongs to.</param>
     public static KeepalivedResult Of(string text, string node) => Of(text, node, KeepalivedSource.Of(node));
 
-    /// <summary>The same with what the file rests on.</summary>
+    /// <summary>Imports a keepalived.conf, using <paramref name="source"/> to resolve includes and @
+    /// conditions.</summary>
     public static KeepalivedResult Of(string text, string node, KeepalivedSource source)
     {
         var notes = new List<string>();
@@ -38,7 +40,7 @@ public static class KeepalivedImport
         }
 
         var file = new KeepalivedFile(node, notes);
-        // Whatever stands where: instances rest on all the rest.
+        // Process statements in dependency order, not file order: instances refer to globals, checks and sync groups.
         foreach (var statement in statements.OrderBy(RankOf))
         {
             Take(file, statement);
@@ -90,7 +92,7 @@ public static class KeepalivedImport
         }
     }
 
-    // One that says how often it looks, and not at what, is none to keepalived either.
+    // keepalived also ignores a check that has no script, process or file.
     private static void AddCheck(KeepalivedFile file, KeepalivedStatement statement, KeepalivedCheck check)
     {
         if (check.Entries.Exists(entry => entry.Item1 is "command" or "process" or "file"))
@@ -177,6 +179,6 @@ public static class KeepalivedImport
         file.Groups.Add(new KeepalivedGroup(group.Value, routers, hasWeights, tracks, notices));
     }
 
-    /// <summary>Words that are left out without a word.</summary>
+    /// <summary>True if the keyword can be dropped without a note to the user.</summary>
     internal static bool IsHarmless(string name) => s_harmless.Contains(name);
 }

@@ -4,7 +4,7 @@ using Ha.Hocon;
 
 namespace Ha.Vrrp.Keepalived;
 
-/// <summary>A vrrp_instance, as a router.</summary>
+/// <summary>Converts one keepalived vrrp_instance to a virtual router definition.</summary>
 internal sealed class KeepalivedInstance
 {
     private const int MaxPassword = 8;
@@ -21,7 +21,7 @@ internal sealed class KeepalivedInstance
     private readonly KeepalivedGroup? _group;
     private int _version;
 
-    // Its priority is 255, written or by keepalived's rule for MASTER without one.
+    // True if the priority is 255, either explicitly or by keepalived's default for state MASTER.
     private bool _isHighest;
 
     private KeepalivedInstance(KeepalivedFile file, string name)
@@ -31,7 +31,7 @@ internal sealed class KeepalivedInstance
         _group = file.Groups.Find(group => group.Routers.Contains(name));
     }
 
-    /// <summary>Carries it over.</summary>
+    /// <summary>Converts the instance. Notes and errors are recorded in <paramref name="file"/>.</summary>
     public static HoconObject Of(KeepalivedFile file, KeepalivedStatement instance)
     {
         var result = new KeepalivedInstance(file, instance.Value);
@@ -50,7 +50,7 @@ internal sealed class KeepalivedInstance
             file.Note(version, "is 3 now: version 2 is IPv4's; give the other routers version 3, too");
         }
 
-        // As keepalived does it: who is active from the start may preempt.
+        // As in keepalived, an instance with state MASTER ignores nopreempt and preempt_delay.
         var isActive = block.Any(line => line is { Name: "state", Value: "MASTER" });
         var priority = block.LastOrDefault(line => line.Name == "priority");
         result._isHighest = priority is null ? isActive : priority.Value == "255";
@@ -60,7 +60,8 @@ internal sealed class KeepalivedInstance
             file.Note(instance, "has no priority and the state MASTER: that is the highest to keepalived, and 254 now");
         }
 
-        // With AH, which only version 2 has, it begins as a backup whatever its state says.
+        // With AH authentication (VRRP version 2 only), keepalived starts the instance as a backup regardless of its
+        // state.
         var isAtOnce = isActive && !(result._version == 2 && block.Where(line => line.Name == "authentication")
             .SelectMany(line => line.Block ?? []).Any(line => line is { Name: "auth_type", Value: "AH" }));
         foreach (var statement in block)
@@ -97,7 +98,7 @@ internal sealed class KeepalivedInstance
             case "priority":
                 if (_file.Number(statement, statement.Value, 1, 255) is { } priority)
                 {
-                    // To keepalived 255 is a high number; in the protocol it is for the host whose own address it is.
+                    // keepalived treats 255 as just a high priority, but VRRP reserves it for the address owner.
                     var isHighest = priority is HoconScalar { Text: "255" };
                     _member.Insert(0, ("priority", isHighest ? HoconWriter.Text("254") : priority));
                     if (isHighest)
@@ -194,7 +195,7 @@ internal sealed class KeepalivedInstance
         }
     }
 
-    // What cannot be said in the version's packets becomes what keepalived makes of it.
+    // An interval that the VRRP version cannot encode is rounded or clamped the same way keepalived does it.
     private void TakeInterval(KeepalivedStatement statement)
     {
         if (!KeepalivedFile.TrySeconds(statement.Value, out var seconds))
@@ -235,7 +236,8 @@ internal sealed class KeepalivedInstance
         }
     }
 
-    // "ADDRESS[/LENGTH] [brd B] [dev D] [scope S] [label L]": an address and its device are carried.
+    // Each line is "ADDRESS[/LENGTH] [brd B] [dev D] [scope S] [label L]". Only the address and the device are
+    // imported.
     private HoconValue Addresses(KeepalivedStatement block)
     {
         var texts = new List<string>();
@@ -286,7 +288,7 @@ internal sealed class KeepalivedInstance
             return;
         }
 
-        // keepalived takes the first eight letters.
+        // keepalived uses only the first eight characters.
         if (pass.Value.Length > MaxPassword)
         {
             _file.Note(pass, $"is longer than {MaxPassword} letters; the first {MaxPassword} count, as with keepalived");
@@ -312,7 +314,8 @@ internal sealed class KeepalivedInstance
         TakeTimesToLive(statement.Block ?? []);
     }
 
-    // "ADDRESS [min_ttl N] [max_ttl N]": here one least time to live is for all peers.
+    // Each peer is "ADDRESS [min_ttl N] [max_ttl N]". A router has one min-ttl for all peers, so the lowest value is
+    // used.
     private void TakeTimesToLive(IReadOnlyList<KeepalivedStatement> peers)
     {
         var least = peers.Select(peer =>
@@ -337,7 +340,7 @@ internal sealed class KeepalivedInstance
         }
     }
 
-    // "NAME [weight N [reverse]]": a check, or an interface that must be up.
+    // Each line is "NAME [weight N [reverse]]" and names a check, or an interface that must be up.
     private void TakeTrack(KeepalivedStatement statement, bool hasWeights)
     {
         var isInterface = statement.Name == "track_interface";
@@ -427,7 +430,8 @@ internal sealed class KeepalivedInstance
             _router.Add(("garp", HoconWriter.Object(_announce)));
         }
 
-        // A group's routers change together: the first of them tells for all.
+        // The routers of a sync group change state together, so the group's notify scripts are attached to the first
+        // router only.
         if (_group?.Routers[0] == instance.Value)
         {
             foreach (var notice in _group.Notices)

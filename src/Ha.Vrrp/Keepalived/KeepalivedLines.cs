@@ -2,12 +2,12 @@ using System.Text;
 
 namespace Ha.Vrrp.Keepalived;
 
-/// <summary>The lines of a keepalived.conf after all that happens before its words are looked at: comments, included
-/// files, conditions, parameters, sequences and lists. Source: keepalived's manual page of the file, and what
-/// `keepalived -d` shows. A short file can make a long one: what all of it becomes has its limit.</summary>
+/// <summary>Preprocesses keepalived.conf: strips comments and expands includes, conditions, parameters, sequences and
+/// lists. Based on the keepalived.conf man page and the output of <c>keepalived -d</c>. The expanded size is limited,
+/// because a short file can expand to a huge one.</summary>
 internal sealed class KeepalivedLines(KeepalivedSource source, List<string> notes)
 {
-    /// <summary>How many letters the lines of a file may become.</summary>
+    /// <summary>The maximum number of characters after expansion.</summary>
     public const int MostLetters = 4 * 1024 * 1024;
 
     private const int MostParameters = 1000;
@@ -24,17 +24,17 @@ internal sealed class KeepalivedLines(KeepalivedSource source, List<string> note
 
     private int _left = MostLetters;
 
-    /// <summary>Why nothing of the file can be used; empty where it can.</summary>
+    /// <summary>The error that makes the whole file unusable; empty if there is none.</summary>
     public string Problem { get; private set; } = "";
 
-    /// <summary>The lines, each with its number.</summary>
+    /// <summary>Returns the expanded lines, each with its source line number.</summary>
     public IReadOnlyList<(int Number, string Text)> Of(string text)
     {
         Read(text, source.Folder, null, 0);
         return _lines;
     }
 
-    // Lines of an included file have the number of the line that names it.
+    // Lines of an included file get the line number of the include statement.
     private void Read(string text, string folder, int? at, int depth)
     {
         var lines = text.ReplaceLineEndings("\n").Split('\n');
@@ -50,7 +50,7 @@ internal sealed class KeepalivedLines(KeepalivedSource source, List<string> note
 
             if (KeepalivedMacros.IsDefinition(line))
             {
-                // A definition goes on after a backslash at the end of its line.
+                // A trailing backslash continues a definition on the next line.
                 var whole = new StringBuilder(line);
                 while (whole.Length > 0 && whole[^1] == '\\' && index + 1 < lines.Length)
                 {
@@ -154,7 +154,8 @@ internal sealed class KeepalivedLines(KeepalivedSource source, List<string> note
         }
     }
 
-    // ${NAME} anywhere, $NAME where a blank or the line's end follows; what is not defined stays. Null for no change.
+    // Expands ${NAME} anywhere, and $NAME before whitespace or the end of the line. Undefined names are left as they
+    // are. Returns null if nothing was expanded.
     private string? Substitute(string line)
     {
         StringBuilder? changed = null;
@@ -190,7 +191,8 @@ internal sealed class KeepalivedLines(KeepalivedSource source, List<string> note
         return changed?.Append(line, from, line.Length - from).ToString();
     }
 
-    // Only double quotes keep # and ! from beginning a comment.
+    // The characters # and ! start a comment unless they are escaped or in double quotes. Single quotes do not protect
+    // them.
     private static string WithoutComment(string line)
     {
         var isQuoted = false;

@@ -2,14 +2,15 @@ using System.Globalization;
 
 namespace Ha.Vrrp.Keepalived;
 
-/// <summary>A line that stands for several.</summary>
-/// <param name="Names">Parameters that change from one to the next.</param>
-/// <param name="Rounds">Their values, round by round.</param>
-/// <param name="Line">What is repeated.</param>
+/// <summary>A ~SEQ or ~LST line of keepalived.conf, which expands to several lines.</summary>
+/// <param name="Names">The parameters that change with each iteration.</param>
+/// <param name="Rounds">The parameter values for each iteration.</param>
+/// <param name="Line">The line to repeat.</param>
 internal sealed record KeepalivedRepetition(
     IReadOnlyList<string> Names, IEnumerable<IReadOnlyList<string>> Rounds, string Line);
 
-/// <summary>The forms of lines of keepalived.conf that are no statements.</summary>
+/// <summary>Recognizes the preprocessor lines of keepalived.conf: includes, parameter definitions and
+/// repetitions.</summary>
 internal static class KeepalivedMacros
 {
     private static readonly HashSet<string> s_includes = new(StringComparer.Ordinal)
@@ -17,29 +18,30 @@ internal static class KeepalivedMacros
         "include", "includer", "includem", "includew", "includeb", "includea",
     };
 
-    /// <summary>A letter that a parameter's name may have.</summary>
+    /// <summary>True if the character is valid in a parameter name.</summary>
     public static bool IsOfName(char letter) => char.IsAsciiLetterOrDigit(letter) || letter == '_';
 
-    /// <summary>$NAME=VALUE, without a blank before the sign.</summary>
+    /// <summary>True if the line has the form $NAME=VALUE, with no space before the equals sign.</summary>
     public static bool IsDefinition(string line) =>
         line.StartsWith('$') && line.IndexOf('=', StringComparison.Ordinal) is > 1 and var end
         && !char.IsAsciiDigit(line[1]) && line[1..end].All(IsOfName);
 
-    /// <summary>The name of the file that a line includes; null for any other line.</summary>
+    /// <summary>Returns the file name of an include line; null for any other line.</summary>
     public static string? IncludedName(string line)
     {
         var (word, rest) = FirstWord(line);
         return s_includes.Contains(word) && rest.Length > 0 ? rest.Trim('"', '\'') : null;
     }
 
-    /// <summary>A line's first word, and the rest.</summary>
+    /// <summary>Splits a line into its first word and the rest.</summary>
     public static (string Word, string Others) FirstWord(string line)
     {
         var end = line.AsSpan().IndexOfAny(' ', '\t');
         return end < 0 ? (line, "") : (line[..end], line[end..].Trim());
     }
 
-    /// <summary>~SEQ(NAME, FIRST, STEP, LAST) or ~LST(NAME, VALUE, ...) and a line; null for any other line.</summary>
+    /// <summary>Parses "~SEQ(NAME, FIRST, STEP, LAST) LINE" or "~LST(NAME, VALUE, ...) LINE"; returns null for any
+    /// other line.</summary>
     public static KeepalivedRepetition? Repetition(string line)
     {
         var isHex = line.StartsWith("~SEQx(", StringComparison.Ordinal);
@@ -79,7 +81,7 @@ internal static class KeepalivedMacros
         }
     }
 
-    // Whole numbers of 32 bits: a sequence ends.
+    // Only 32-bit integers are accepted, so the 64-bit loop counter of a sequence cannot overflow and loop forever.
     private static long? Number(string text)
     {
         var isHex = text.StartsWith("0x", StringComparison.OrdinalIgnoreCase);
@@ -91,7 +93,7 @@ internal static class KeepalivedMacros
     private static List<string> Items(string text) =>
         text.StartsWith('{') && text.EndsWith('}') ? Split(text[1..^1]) : [text];
 
-    // At the commas outside of braces.
+    // Splits at the commas that are outside braces.
     private static List<string> Split(string text)
     {
         var parts = new List<string>();

@@ -2,15 +2,16 @@ using Ha.Hocon;
 
 namespace Ha.Vrrp.Keepalived;
 
-/// <summary>The notify programs of an instance: keepalived calls one for each new state with its own words, and one for
-/// every state with four more.</summary>
+/// <summary>Converts the notify scripts of a keepalived instance. keepalived runs notify_STATE with its configured
+/// arguments when the instance enters that state, and runs notify on every state change with four extra
+/// arguments.</summary>
 internal sealed class KeepalivedNotices(KeepalivedFile file)
 {
     private readonly List<(string Key, HoconValue Value)> _entries = [];
     private string _user = "";
 
-    /// <summary>Takes a notify statement.</summary>
-    /// <param name="statement">The statement: a program, and perhaps its account.</param>
+    /// <summary>Converts one notify statement.</summary>
+    /// <param name="statement">The statement: a command, optionally followed by a user and a group.</param>
     /// <param name="kind">INSTANCE or GROUP.</param>
     public void Take(KeepalivedStatement statement, string kind)
     {
@@ -50,7 +51,7 @@ internal sealed class KeepalivedNotices(KeepalivedFile file)
         }
     }
 
-    /// <summary>What the router says of them.</summary>
+    /// <summary>Returns the notify keys to add to the router definition.</summary>
     public IEnumerable<(string, HoconValue)> Entries() =>
         _user.Length > 0 ? _entries.Append(("notify-user", HoconWriter.Text(_user))) : _entries;
 }

@@ -4,18 +4,19 @@ using Ha.Vrrp.Config.Routes;
 
 namespace Ha.Vrrp.Keepalived;
 
-/// <summary>virtual_routes and virtual_rules: lines in the words of `ip route add` and `ip rule add`, with some of
-/// keepalived's own.</summary>
+/// <summary>Converts keepalived's virtual_routes and virtual_rules. Their lines use the syntax of <c>ip route add</c>
+/// and <c>ip rule add</c>, plus some keepalived keywords.</summary>
 internal static class KeepalivedRoutes
 {
-    // What a line can do without, and how many words follow each.
+    // Options that are dropped on import, with the number of arguments that each takes.
     private static readonly Dictionary<string, int> s_dropped = new(StringComparer.Ordinal)
     {
         ["no_track"] = 0, ["track_group"] = 1, ["proto"] = 1, ["protocol"] = 1, ["realms"] = 1, ["rtt"] = 1, ["rttvar"] = 1,
         ["rto_min"] = 1, ["features"] = 1, ["fastopen_no_cookie"] = 1, ["congctl"] = 1,
     };
 
-    /// <summary>Carries the lines of a block; each that cannot be carried is said.</summary>
+    /// <summary>Converts the lines of a block and adds a note for each unsupported line. Returns null if no line is
+    /// left.</summary>
     public static HoconValue? Of(KeepalivedFile file, KeepalivedStatement block)
     {
         var isRule = block.Name == "virtual_rules";
@@ -53,7 +54,7 @@ internal static class KeepalivedRoutes
 
             words.Add(word);
 
-            // The same number is a decimal one to keepalived, and to ip one of base 16.
+            // keepalived reads this number as decimal, but the ip command reads it as hexadecimal.
             if (word is "tos" or "dsfield" && at + 1 < line.Words.Count
                 && byte.TryParse(line.Words[at + 1], NumberStyles.None, CultureInfo.InvariantCulture, out var service))
             {

@@ -1,14 +1,14 @@
 namespace Ha.Vrrp.Keepalived;
 
-/// <summary>What a keepalived.conf rests on beside its own text.</summary>
-/// <param name="ConfigId">What lines that begin with @ are for: keepalived's -i, else the first part of its host's name.
-/// </param>
-/// <param name="Folder">The file's folder.</param>
-/// <param name="Include">The files that a name stands for, which may have wildcards, as seen from a folder: each with the
-/// folder that it is in, and without a text where it cannot be read; null where none is read.</param>
+/// <summary>The context needed to expand a keepalived.conf.</summary>
+/// <param name="ConfigId">The ID that lines starting with @ are matched against: keepalived's -i option, or else the
+/// short host name.</param>
+/// <param name="Folder">The directory of the file.</param>
+/// <param name="Include">Resolves an include pattern (wildcards allowed) relative to a directory. Returns each matching
+/// file's directory and text; the text is null if the file is unreadable. Null if includes are not read.</param>
 public sealed record KeepalivedSource(
     string ConfigId, string Folder, Func<string, string, IReadOnlyList<(string Folder, string? Text)>>? Include)
 {
-    /// <summary>A text alone, of a host.</summary>
+    /// <summary>Returns a context for the given host that does not read includes.</summary>
     public static KeepalivedSource Of(string host) => new(host.Split('.')[0], "", null);
 }

@@ -1,29 +1,31 @@
 namespace Ha.Vrrp.Keepalived;
 
-/// <summary>A statement of keepalived.conf: words, and the statements of its block.</summary>
-/// <param name="Line">1 for the first line.</param>
-/// <param name="Words">At least one.</param>
-/// <param name="Block">What stands between its braces; null where it has none.</param>
+/// <summary>A statement of keepalived.conf, with its nested block.</summary>
+/// <param name="Line">The 1-based line number.</param>
+/// <param name="Words">The keyword and its arguments; never empty.</param>
+/// <param name="Block">The statements between the braces; null if there is no block.</param>
 public sealed record KeepalivedStatement(int Line, IReadOnlyList<string> Words,
     IReadOnlyList<KeepalivedStatement>? Block)
 {
-    /// <summary>Its first word.</summary>
+    /// <summary>The keyword, which is the first word.</summary>
     public string Name => Words[0];
 
-    /// <summary>Its second word; empty where there is none.</summary>
+    /// <summary>The first argument; empty if there is none.</summary>
     public string Value => Words.Count > 1 ? Words[1] : "";
 }
 
-/// <summary>Reads keepalived.conf as far as its form goes. Source: keepalived's own manual page of the file.</summary>
+/// <summary>Parses the syntax of keepalived.conf into statements, without interpreting them. Based on the
+/// keepalived.conf man page.</summary>
 public static class KeepalivedText
 {
     private const int MaxDepth = 20;
 
-    /// <summary>Reads it.</summary>
-    /// <param name="text">The file.</param>
-    /// <param name="source">What it rests on beside its text.</param>
-    /// <param name="notes">What cannot be read, each with its line: "LINE: words".</param>
-    /// <param name="problem">Why nothing of it can be used, in the same form; empty where it can.</param>
+    /// <summary>Parses a file and returns its top-level statements.</summary>
+    /// <param name="text">The file's content.</param>
+    /// <param name="source">The context for includes and conditions.</param>
+    /// <param name="notes">Receives a "LINE: message" entry for each part that cannot be read.</param>
+    /// <param name="problem">The error that makes the whole file unusable, in the same format; empty if there is
+    /// none.</param>
     public static IReadOnlyList<KeepalivedStatement> Read(
         string text, KeepalivedSource source, List<string> notes, out string problem)
     {
@@ -49,7 +51,7 @@ public static class KeepalivedText
                         notes.Add($"{number}: blocks are nested too deep");
                         return top;
                     case "{":
-                        // A brace may stand on the line after its name.
+                        // The opening brace may be on the line after the block's name.
                         var owner = statement.Count == 0 ? TakeLast(stack.Peek().Block) : statement;
                         stack.Push((number, owner, []));
                         statement = [];

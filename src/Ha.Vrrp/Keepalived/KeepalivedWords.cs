@@ -3,22 +3,23 @@ using System.Text.RegularExpressions;
 
 namespace Ha.Vrrp.Keepalived;
 
-/// <summary>Words of a line of keepalived.conf, and of the command that a script's quoted text holds.</summary>
+/// <summary>Splits keepalived.conf lines, and the quoted commands of scripts, into words.</summary>
 internal static class KeepalivedWords
 {
-    // Only lines with commands are read as a shell would.
+    // Matches lines that contain a command. Only those lines use shell-style quoting and escapes.
     private static readonly Regex s_command = new(
         @"(^|[\s{])(script|notify|notify_(master|backup|fault|stop|deleted|master_rx_lower_pri|fifo_script))\s",
         RegexOptions.CultureInvariant | RegexOptions.NonBacktracking);
 
-    /// <summary>The words of a line. Braces are words of their own.</summary>
+    /// <summary>Splits a line into words. Each brace is a separate word.</summary>
     public static IReadOnlyList<string> OfLine(string line) =>
         s_command.IsMatch(line) ? Of(line, hasBraces: true) : Plain(line);
 
-    /// <summary>The words of a command: quotes keep blanks in them.</summary>
+    /// <summary>Splits a command into arguments, honoring quotes and backslash escapes.</summary>
     public static IReadOnlyList<string> OfCommand(string text) => Of(text, hasBraces: false);
 
-    // Double quotes alone hold words together, and each begins or ends one; whatever else there is stands for itself.
+    // Splits a line without shell rules: each double quote starts or ends a word, and single quotes and backslashes are
+    // literal.
     private static List<string> Plain(string line)
     {
         var words = new List<string>();
@@ -111,7 +112,8 @@ internal static class KeepalivedWords
         }
     }
 
-    // Like a shell's: \t and its kin, up to three octal digits, \x and hexadecimal ones; any other letter is itself.
+    // Decodes a shell-style escape: \t and similar, up to three octal digits, or \x with hexadecimal digits. Any other
+    // character stands for itself.
     private static char Escaped(string line, ref int at)
     {
         var letter = line[++at];

@@ -6,16 +6,16 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>A router that forwards and nothing else drops packets to its addresses, all but neighbour discovery.
-/// Source: RFC 9568, section 6.1 (Accept_Mode). The rules are in nftables from the start to the end: where the
-/// addresses are not, they match nothing.</summary>
-/// <param name="plan">The routers.</param>
+/// <summary>Implements Accept_Mode = false (RFC 9568, section 6.1) with nftables: drops packets addressed to the
+/// virtual IPs, except neighbor discovery. The rules stay installed for the life of the process, since they match
+/// nothing while the addresses are on another host.</summary>
+/// <param name="plan">The virtual routers.</param>
 internal sealed class AcceptFilter(VrrpPlan plan)
 {
     private static readonly string[] s_places = ["/usr/sbin/nft", "/sbin/nft", "/usr/bin/nft"];
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>The rules of a router: they replace those of an earlier run.</summary>
+    /// <summary>Returns the nftables script for a router. It replaces any table left by an earlier run.</summary>
     public static string RulesOf(VirtualRouterSettings settings)
     {
         var table = TableOf(settings);
@@ -33,11 +33,11 @@ internal sealed class AcceptFilter(VrrpPlan plan)
         return text.Append("  }\n}\n").ToString();
     }
 
-    /// <summary>Sets the rules.</summary>
-    /// <exception cref="LinkException">nft is not there, or refuses.</exception>
+    /// <summary>Installs the rules.</summary>
+    /// <exception cref="LinkException">nft is missing or rejects the rules.</exception>
     public void Set() => Tell(string.Concat(Strict().Select(RulesOf)));
 
-    /// <summary>Takes them away; what is not there any more is no error.</summary>
+    /// <summary>Removes the rules. Rules that are already gone are not an error.</summary>
     public void Clear()
     {
         foreach (var settings in Strict())

@@ -4,46 +4,47 @@ using Ha.Vrrp.Guard;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>What the hand that sets addresses is asked for.</summary>
+/// <summary>The operations that the address thread performs.</summary>
 internal enum HandOrder
 {
-    /// <summary>Set all addresses of a router, and hold them.</summary>
+    /// <summary>Add all addresses of a router and keep renewing them.</summary>
     Install,
 
-    /// <summary>Take them away.</summary>
+    /// <summary>Remove a router's addresses.</summary>
     Remove,
 
-    /// <summary>Announce each once; Number says how often that was done before.</summary>
+    /// <summary>Announce each address once. Number is the position in the announcement sequence, starting at 1, or 0
+    /// for an extra announcement.</summary>
     Announce,
 }
 
-/// <summary>One order.</summary>
+/// <summary>One queued operation for the address thread.</summary>
 internal readonly record struct HandCommand(HandOrder Order, int Router, int Number);
 
-/// <summary>A thread that sets, renews, removes and announces addresses, so that no advert waits for the kernel's lock
-/// on its interfaces, which others may hold for long. Addresses are leased: they end by themselves when this process
-/// does, or when the thread that sends adverts has not moved for a while.</summary>
+/// <summary>The thread that adds, renews, removes and announces virtual IPs. It is separate so that advertisements
+/// never wait for the kernel's RTNL lock, which other processes may hold for a long time. Addresses have a short
+/// lifetime (lease), so they expire if this process dies or the advertisement thread stalls.</summary>
 internal sealed class AddressHand : IDisposable
 {
-    /// <summary>How long the kernel keeps an address that nobody renews: measured, it is gone within half a second
-    /// more.</summary>
+    /// <summary>The lifetime of an address that is not renewed. In measurements, the kernel removes it within another
+    /// half second.</summary>
     public const uint LeaseSeconds = 2;
 
-    // So many tries fit into a lease.
+    // Several renewal attempts fit into one lease.
     private const long RenewIntervalNs = 400 * LinkClock.Millisecond;
 
-    // When the adverts' thread has not moved for so long, addresses are not renewed.
+    // Addresses are not renewed if the advertisement thread has made no progress for this long.
     private const long SilenceLimitNs = LinkClock.Second;
 
-    // From this announcement on the old holder is silent, and the other form does no harm.
+    // From this announcement on, also send the ARP request form. By then the previous holder no longer answers it.
     private const int QuestionFrom = 3;
     private const int QueueSize = 1024;
 
-    // Switching a device off holds the kernel's lock for tens of milliseconds: nobody waits for that in a handover.
+    // Bringing a device down holds the RTNL lock for tens of milliseconds, so it is delayed until the handover is over.
     private const long SwitchOffDelayNs = 300 * LinkClock.Millisecond;
 
-    // The one before may answer for a moment after we have begun, by the same hardware address: then switches look for
-    // it there, and whoever asks is lost until they hear us again.
+    // Extra announcements after a takeover. The previous holder may briefly keep sending from the same virtual MAC,
+    // which makes switches learn the wrong port until this host transmits again.
     private static readonly long[] s_recallAfterNs =
         [.. new[] { 2, 4, 7, 10, 14, 19, 25, 32, 40, 50, 62, 76 }.Select(ms => ms * LinkClock.Millisecond)];
 
@@ -73,15 +74,16 @@ internal sealed class AddressHand : IDisposable
     private long _carriedOut;
     private volatile bool _isEnding;
 
-    /// <summary>Prepares it; <see cref="Start"/> begins.</summary>
-    /// <param name="addresses">The addresses by router.</param>
-    /// <param name="routes">The routes and rules that come and go with them.</param>
-    /// <param name="devices">The device of ours by router; 0 for none.</param>
-    /// <param name="isOwner">The addresses are the host's own: they are announced, and never set or removed.</param>
-    /// <param name="voices">Interfaces by which is announced.</param>
-    /// <param name="told">Raised when there is an event.</param>
-    /// <param name="heartbeat">When the adverts' thread last moved.</param>
-    /// <param name="board">Where the guard reads what is held; null for no guard.</param>
+    /// <summary>Prepares the thread; <see cref="Start"/> runs it.</summary>
+    /// <param name="addresses">The addresses of each router.</param>
+    /// <param name="routes">The routes and rules that are installed with each router's addresses.</param>
+    /// <param name="devices">The index of each router's macvlan device; 0 for none.</param>
+    /// <param name="isOwner">For each router, true if this host owns the addresses. They are then announced, but never
+    /// added or removed.</param>
+    /// <param name="voices">The sockets for announcements, by interface index.</param>
+    /// <param name="told">Raised when an event is queued.</param>
+    /// <param name="heartbeat">Returns when the advertisement thread last ran.</param>
+    /// <param name="board">The memory shared with the guard; null if there is no guard.</param>
     public AddressHand(
         HeldAddress[][] addresses, HeldRoute[][] routes, int[] devices, bool[] isOwner,
         IReadOnlyDictionary<int, LinkSocket> voices, LinkSignal told, Func<long> heartbeat, GuardBoard? board)
@@ -103,17 +105,17 @@ internal sealed class AddressHand : IDisposable
         _board = board;
     }
 
-    /// <summary>What the others should know.</summary>
+    /// <summary>The events for the non-real-time threads.</summary>
     public LinkRing<LinkEvent> Events { get; } = new(QueueSize);
 
-    /// <summary>Begins.</summary>
+    /// <summary>Starts the thread.</summary>
     public void Start()
     {
         _thread = new Thread(Run) { IsBackground = true, Name = "addresses" };
         _thread.Start();
     }
 
-    /// <summary>Asks for something; called by the adverts' thread alone.</summary>
+    /// <summary>Queues an operation. Only the advertisement thread may call this.</summary>
     public void Ask(HandOrder order, int router, int number = 0)
     {
         if (_orders.TryPut(new HandCommand(order, router, number)))
@@ -123,8 +125,8 @@ internal sealed class AddressHand : IDisposable
         }
     }
 
-    /// <summary>Waits until all that was asked is done.</summary>
-    /// <param name="limitNs">At most so long.</param>
+    /// <summary>Waits until all queued operations have completed.</summary>
+    /// <param name="limitNs">The timeout in nanoseconds.</param>
     public void WaitUntilDone(long limitNs)
     {
         var end = LinkClock.Now + limitNs;
@@ -134,14 +136,13 @@ internal sealed class AddressHand : IDisposable
         }
     }
 
-    /// <summary>True while a router's addresses are set.</summary>
+    /// <summary>Returns true while a router's addresses are installed.</summary>
     public bool Holds(int router) => Volatile.Read(ref _isHeld[router]);
 
-    /// <summary>Somebody took an address of ours away, or a device: set what is missing. Called by any thread.
-    /// </summary>
+    /// <summary>Wakes the thread. Safe to call from any thread.</summary>
     public void Look() => _signal.Raise();
 
-    /// <summary>Ends the thread and takes away what is left.</summary>
+    /// <summary>Stops the thread and closes its descriptors.</summary>
     public void Dispose()
     {
         _isEnding = true;
@@ -152,9 +153,10 @@ internal sealed class AddressHand : IDisposable
         _done.Dispose();
     }
 
-    /// <summary>Takes away what an earlier run, or another program, may have left, in every form: one address with two
-    /// prefix lengths is two to the kernel. Called before the start.</summary>
-    /// <param name="isKept">By router: its addresses are in use.</param>
+    /// <summary>Removes addresses and routes left by an earlier run or another program. Call before
+    /// <see cref="Start"/>. Addresses are matched with any prefix length, because the kernel treats each prefix length
+    /// as a separate address.</summary>
+    /// <param name="isKept">For each router, true if its addresses are in use and must stay.</param>
     public void Sweep(bool[] isKept)
     {
         var all = Netlink.List(out _);
@@ -288,7 +290,7 @@ internal sealed class AddressHand : IDisposable
         }
     }
 
-    // Rules first: no packet is to look for a route that is gone.
+    // Remove in reverse order, rules first, so that no rule points to a route that is already gone.
     private void RemoveRoutes(int router)
     {
         for (var index = _routes[router].Length - 1; index >= 0; index--)
@@ -311,7 +313,7 @@ internal sealed class AddressHand : IDisposable
         return next;
     }
 
-    // One at a time: an order that came meanwhile is more urgent than the next.
+    // Bring down only one device per pass, because newly queued operations are more urgent.
     private void SwitchOff(long now)
     {
         for (var router = 0; router < _switchOffAt.Length; router++)
@@ -344,7 +346,7 @@ internal sealed class AddressHand : IDisposable
                 continue;
             }
 
-            // Routes have no lease: with addresses that end by themselves they are taken away.
+            // Routes have no lifetime, so remove them explicitly when the addresses are left to expire.
             if (isSilent)
             {
                 RemoveRoutes(router);
@@ -394,7 +396,7 @@ internal sealed class AddressHand : IDisposable
         return next;
     }
 
-    // One frame for each hardware address is enough for switches.
+    // One frame per router is enough for switches to relearn the MAC address.
     private void Recall(long now)
     {
         for (var router = 0; router < _recalls.Length; router++)

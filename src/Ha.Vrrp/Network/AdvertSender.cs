@@ -4,8 +4,8 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>Puts the adverts of one virtual router on the wire: a frame that is prepared once, in which only what
-/// changes is written.</summary>
+/// <summary>Sends the advertisements of one virtual router. The frame is built once, and only the fields that change
+/// are rewritten.</summary>
 internal sealed class AdvertSender : IDisposable
 {
     private const int EthernetBytes = 14;
@@ -24,11 +24,11 @@ internal sealed class AdvertSender : IDisposable
     private ulong _sequence;
     private ushort _identification;
 
-    /// <summary>Prepares it.</summary>
-    /// <param name="settings">The router.</param>
-    /// <param name="device">Its interface.</param>
-    /// <param name="socket">The interface's socket.</param>
-    /// <param name="peers">To whom single copies go; null for multicast.</param>
+    /// <summary>Builds the frame template.</summary>
+    /// <param name="settings">The router's configuration.</param>
+    /// <param name="device">The router's interface.</param>
+    /// <param name="socket">The interface's packet socket.</param>
+    /// <param name="peers">The socket for unicast peers; null for multicast.</param>
     public AdvertSender(VirtualRouterSettings settings, LinkDevice device, LinkSocket socket, PeerSocket? peers)
     {
         _settings = settings;
@@ -40,10 +40,10 @@ internal sealed class AdvertSender : IDisposable
         Prepare(settings.UsesVirtualMac ? VirtualDevice.HardwareOf(settings) : device.Hardware);
     }
 
-    /// <summary>Sends one advert, to the group or to every peer.</summary>
-    /// <param name="effect">What the protocol wants.</param>
-    /// <param name="source">Our address.</param>
-    /// <returns>0, or the kernel's error number of the last that failed.</returns>
+    /// <summary>Sends one advertisement to the multicast group or to every unicast peer.</summary>
+    /// <param name="effect">The advertisement that the state machine requested.</param>
+    /// <param name="source">The source address.</param>
+    /// <returns>0, or the errno of the last failed send.</returns>
     public int Send(in VirtualRouterEffect effect, VrrpAddress source)
     {
         var result = 0;
@@ -64,7 +64,7 @@ internal sealed class AdvertSender : IDisposable
         return result;
     }
 
-    /// <summary>The whole frame of an advert to the group; the next one takes its place.</summary>
+    /// <summary>Returns the complete frame of a multicast advertisement. The next call overwrites it.</summary>
     public ReadOnlySpan<byte> FrameOf(in VirtualRouterEffect effect, VrrpAddress source)
     {
         var group = _settings.IsIpv6 ? VrrpAddress.Ipv6Group : VrrpAddress.Ipv4Group;
@@ -109,7 +109,7 @@ internal sealed class AdvertSender : IDisposable
         var header = _frame.AsSpan(EthernetBytes);
         if (_settings.IsIpv6)
         {
-            // Version 6 and the service class, which begins in the low half of the first octet.
+            // IP version 6, followed by the traffic class, which starts in the low half of the first byte.
             header[0] = 0x60 | (ServiceClass >> 4);
             header[1] = (ServiceClass & 15) << 4;
             header[6] = VrrpCodec.Protocol;

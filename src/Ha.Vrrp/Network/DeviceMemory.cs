@@ -2,12 +2,13 @@ using Ha.Resources.Linux.Rtnetlink;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>The devices that we made, in a file, so that a later run removes those that a killed one left and that it
-/// does not make itself.</summary>
-/// <param name="file">The file; null for none.</param>
+/// <summary>Records the macvlan devices of this process in a file, so that the next run can remove those left behind
+/// after a crash.</summary>
+/// <param name="file">The path of the file; null to record nothing.</param>
 internal sealed class DeviceMemory(string? file)
 {
-    /// <summary>Removes what an earlier run left, but for what is made again.</summary>
+    /// <summary>Removes the devices recorded by an earlier run, except those listed in
+    /// <paramref name="again"/>.</summary>
     public void Sweep(NetlinkSocket netlink, IReadOnlyCollection<string> again)
     {
         if (file is null || !File.Exists(file))
@@ -24,7 +25,7 @@ internal sealed class DeviceMemory(string? file)
         }
     }
 
-    /// <summary>Keeps the names of those that are made.</summary>
+    /// <summary>Records the names of this run's devices.</summary>
     public void Keep(IReadOnlyCollection<string> names)
     {
         if (file is not null)
@@ -33,7 +34,7 @@ internal sealed class DeviceMemory(string? file)
         }
     }
 
-    /// <summary>All are gone.</summary>
+    /// <summary>Deletes the record, after all devices have been removed.</summary>
     public void Forget()
     {
         if (file is not null)

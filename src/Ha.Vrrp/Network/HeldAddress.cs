@@ -5,20 +5,20 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>An address of a virtual router with all that is sent about it, prepared: setting it takes no allocation.
-/// </summary>
+/// <summary>A virtual IP with its netlink messages and announcement frames encoded in advance, so that a takeover does
+/// not allocate.</summary>
 internal sealed class HeldAddress
 {
     private const int OwnPrefixIpv4 = 32;
     private const int OwnPrefixIpv6 = 128;
     private const int LinkLocalPrefix = 64;
 
-    /// <summary>All of a router.</summary>
-    /// <param name="settings">The router.</param>
-    /// <param name="parent">Its interface.</param>
-    /// <param name="own">The device with its virtual MAC, or its interface.</param>
-    /// <param name="isRouter">This host forwards packets of its family.</param>
-    /// <param name="deviceOf">Finds an interface that an address names.</param>
+    /// <summary>Prepares all addresses of a router.</summary>
+    /// <param name="settings">The router's configuration.</param>
+    /// <param name="parent">The router's interface.</param>
+    /// <param name="own">The macvlan device with the virtual MAC, or the router's interface if there is none.</param>
+    /// <param name="isRouter">True if this host forwards packets of the address family.</param>
+    /// <param name="deviceOf">Looks up an interface that an address names.</param>
     public static HeldAddress[] AllOf(
         VirtualRouterSettings settings, LinkDevice parent, LinkDevice own, bool isRouter,
         Func<string, LinkDevice> deviceOf) =>
@@ -33,13 +33,13 @@ internal sealed class HeldAddress
         }),
     ];
 
-    /// <summary>Prepares it.</summary>
-    /// <param name="address">The address.</param>
-    /// <param name="device">The device that it is set on.</param>
-    /// <param name="voice">The interface by which it is announced: that device, or the one below.</param>
-    /// <param name="isVirtual">The device is one of ours, with the virtual MAC.</param>
-    /// <param name="isRouter">This host forwards packets of its family.</param>
-    /// <param name="leaseSeconds">How long the kernel keeps it when nobody renews it.</param>
+    /// <summary>Encodes the messages for one address.</summary>
+    /// <param name="address">The virtual IP.</param>
+    /// <param name="device">The device to add the address to.</param>
+    /// <param name="voice">The index of the interface for announcements: that device or its parent.</param>
+    /// <param name="isVirtual">True if the device is a macvlan with the virtual MAC.</param>
+    /// <param name="isRouter">True if this host forwards packets of the address family.</param>
+    /// <param name="leaseSeconds">The address's lifetime if it is not renewed.</param>
     public HeldAddress(
         VirtualAddress address, LinkDevice device, int voice, bool isVirtual, bool isRouter, uint leaseSeconds)
     {
@@ -48,8 +48,8 @@ internal sealed class HeldAddress
         Voice = voice;
         Hardware = device.Hardware;
 
-        // The interface below has the network's route already; a second one on our device would draw traffic to it.
-        // Only a link-local address needs a network where it is.
+        // Use a host prefix on a macvlan. The parent interface already has the subnet route, and a second one would
+        // attract its traffic. Only a link-local address needs its /64.
         var prefix = !isVirtual ? address.PrefixLength
             : !address.Address.IsIpv6 ? OwnPrefixIpv4
             : address.Address.IsLinkLocal ? LinkLocalPrefix : OwnPrefixIpv6;
@@ -68,28 +68,27 @@ internal sealed class HeldAddress
         Question = address.Address.IsIpv6 ? [] : AnnouncementCodec.ArpRequest(ip, card);
     }
 
-    /// <summary>The address.</summary>
     public VrrpAddress Address { get; }
 
-    /// <summary>Number of the device that it is set on.</summary>
+    /// <summary>The index of the device that the address is added to.</summary>
     public int Device { get; }
 
-    /// <summary>Number of the interface by which it is announced.</summary>
+    /// <summary>The index of the interface on which the address is announced.</summary>
     public int Voice { get; }
 
-    /// <summary>The hardware address that it has while it is here.</summary>
+    /// <summary>The MAC address that answers for this address on this host.</summary>
     public byte[] Hardware { get; }
 
-    /// <summary>The message that sets it, or renews its lease.</summary>
+    /// <summary>The netlink message that adds the address or renews its lease.</summary>
     public byte[] Add { get; }
 
-    /// <summary>The message that takes it away.</summary>
+    /// <summary>The netlink message that removes the address.</summary>
     public byte[] Remove { get; }
 
-    /// <summary>The frame that nobody answers.</summary>
+    /// <summary>The gratuitous ARP reply or unsolicited neighbor advertisement.</summary>
     public byte[] Announcement { get; }
 
-    /// <summary>The form for devices that ignore the other one; empty for IPv6.</summary>
+    /// <summary>The gratuitous ARP request, for devices that ignore the reply form; empty for IPv6.</summary>
     public byte[] Question { get; }
 
     private static byte[] Encode(AddressMessage message, ushort flags)

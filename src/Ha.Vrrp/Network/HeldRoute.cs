@@ -3,7 +3,8 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>A route or a rule that comes and goes with a virtual router's addresses.</summary>
+/// <summary>A route or policy routing rule that is installed and removed together with a virtual router's
+/// addresses.</summary>
 internal sealed class HeldRoute
 {
     private const int NoSuchDevice = 19;
@@ -17,7 +18,7 @@ internal sealed class HeldRoute
     private HeldRoute(Func<bool, byte[]> messageOf) =>
         (_messageOf, _add, _remove) = (messageOf, messageOf(true), messageOf(false));
 
-    /// <summary>All of a router, in the order in which they come.</summary>
+    /// <summary>Returns a router's routes and then its rules, in installation order.</summary>
     public static HeldRoute[] AllOf(VirtualRouterSettings settings) =>
     [
         .. settings.Routes.Select(route => new HeldRoute(
@@ -26,14 +27,14 @@ internal sealed class HeldRoute
             rule, isNew, rule.Priority ?? 0, rule.Table.Length > 0 ? RouteTables.NumberOf(rule.Table) : 0))),
     ];
 
-    /// <summary>Sets it, unless it is there.</summary>
-    /// <returns>0, or the kernel's error number.</returns>
+    /// <summary>Installs the route or rule unless it already exists.</summary>
+    /// <returns>0, or the errno.</returns>
     public int Set(NetlinkSocket kernel)
     {
         var error = kernel.Ask(_add);
         if (error == NoSuchDevice)
         {
-            // An interface that was made anew has another number.
+            // The interface may have been recreated with a new index, so rebuild the messages and retry.
             (_add, _remove) = (_messageOf(true), _messageOf(false));
             error = kernel.Ask(_add);
         }
@@ -41,8 +42,8 @@ internal sealed class HeldRoute
         return error == Netlink.Exists ? 0 : error;
     }
 
-    /// <summary>Takes it away, if it is there.</summary>
-    /// <returns>0, or the kernel's error number.</returns>
+    /// <summary>Removes the route or rule if it exists.</summary>
+    /// <returns>0, or the errno.</returns>
     public int Remove(NetlinkSocket kernel) =>
         kernel.Ask(_remove) is var error && error is NoSuchDevice or NoSuchEntry or NoSuchRoute ? 0 : error;
 }

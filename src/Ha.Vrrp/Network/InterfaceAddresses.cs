@@ -5,11 +5,11 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>The addresses that interfaces have now.</summary>
+/// <summary>Queries the IP addresses that are currently configured on this host's network interfaces.</summary>
 public static class InterfaceAddresses
 {
-    /// <summary>Of one interface, in the kernel's order: its first comes first.</summary>
-    /// <returns>Null when there is no such interface.</returns>
+    /// <summary>Returns an interface's addresses in the kernel's order, primary first.</summary>
+    /// <returns>Null if the interface does not exist.</returns>
     public static IReadOnlyList<InterfaceAddress>? Of(string name)
     {
         var index = Netlink.IndexOf(name);
@@ -27,8 +27,8 @@ public static class InterfaceAddresses
         ];
     }
 
-    /// <summary>True while the kernel has an address as one of this host's: read from its own tables, since it is
-    /// asked for in the middle of a move.</summary>
+    /// <summary>Returns true if an address is configured on this host. It reads the kernel's tables in /proc, because
+    /// it is polled in the middle of a move.</summary>
     public static bool IsSet(VrrpAddress address)
     {
         try
@@ -56,14 +56,14 @@ public static class InterfaceAddresses
         }
         catch (IOException)
         {
-            // Without IPv6 there is no such table.
+            // The table does not exist if IPv6 is disabled.
             return false;
         }
     }
 
-    /// <summary>The address that adverts come from: the configured one; else the interface's first of IPv4, or its
-    /// link-local one of IPv6, that is no virtual address. Source: RFC 9568, section 5.1.1.1 and 5.1.2.1.</summary>
-    /// <returns>None when there is none.</returns>
+    /// <summary>Returns the source address for advertisements: the configured one, or else the interface's first IPv4
+    /// or link-local IPv6 address that is not a virtual IP. Source: RFC 9568, sections 5.1.1.1 and 5.1.2.1.</summary>
+    /// <returns>The "none" address if the interface has no suitable one.</returns>
     public static VrrpAddress SourceOf(VirtualRouterSettings settings, IReadOnlyList<InterfaceAddress> own)
     {
         var none = new VrrpAddress(0, settings.IsIpv6);

@@ -1,18 +1,18 @@
 namespace Ha.Vrrp.Network;
 
-/// <summary>A value of /proc/sys that a virtual router needs.</summary>
-/// <param name="Path">Its file below /proc/sys.</param>
-/// <param name="Value">What it must be.</param>
-/// <param name="Why">For whoever finds it changed.</param>
+/// <summary>A sysctl value that a virtual router needs.</summary>
+/// <param name="Path">The path below /proc/sys.</param>
+/// <param name="Value">The required value.</param>
+/// <param name="Why">The reason, for log messages.</param>
 public sealed record KernelSetting(string Path, string Value, string Why);
 
-/// <summary>Which values of /proc/sys a virtual router needs. Source: own measurements; ip-sysctl of the kernel's
-/// documentation.</summary>
+/// <summary>Lists the sysctl values that virtual routers need. Sources: the kernel's ip-sysctl documentation, and
+/// measurements.</summary>
 public static class KernelSettingPlan
 {
-    /// <summary>For an interface that virtual addresses are on, or behind which a device of ours is.</summary>
-    /// <param name="device">The interface.</param>
-    /// <param name="hasVirtualMac">A device of ours is on it.</param>
+    /// <summary>Returns the settings for an interface that carries virtual IPs or is the parent of a macvlan.</summary>
+    /// <param name="device">The interface name.</param>
+    /// <param name="hasVirtualMac">True if a macvlan with a virtual MAC is attached to it.</param>
     public static IReadOnlyList<KernelSetting> ForInterface(string device, bool hasVirtualMac)
     {
         var v4 = $"net/ipv4/conf/{device}/";
@@ -26,10 +26,10 @@ public static class KernelSettingPlan
         ];
     }
 
-    /// <summary>For a device that we made, before it is switched on.</summary>
-    /// <param name="device">The device.</param>
-    /// <param name="isIpv6">Its family.</param>
-    /// <param name="isRouter">Its host forwards packets.</param>
+    /// <summary>Returns the settings to apply to a new macvlan before it is brought up.</summary>
+    /// <param name="device">The macvlan's name.</param>
+    /// <param name="isIpv6">True for an IPv6 router.</param>
+    /// <param name="isRouter">True if this host forwards packets.</param>
     public static IReadOnlyList<KernelSetting> ForVirtualDevice(string device, bool isIpv6, bool isRouter)
     {
         var v4 = $"net/ipv4/conf/{device}/";
@@ -57,10 +57,10 @@ public static class KernelSettingPlan
         return settings;
     }
 
-    /// <summary>What rp_filter must become everywhere so that one device can be without it: the kernel takes the
-    /// greater of "all" and the device's own.</summary>
-    /// <param name="all">Its value for all.</param>
-    /// <param name="own">Its value for each device.</param>
+    /// <summary>Returns the settings that allow turning off rp_filter on a single device. The kernel uses the maximum
+    /// of "all" and the device's own value, so "all" is copied to each device and then set to 0.</summary>
+    /// <param name="all">The current value of "all".</param>
+    /// <param name="own">The current value of each device.</param>
     public static IReadOnlyList<KernelSetting> LiftReversePathFilter(int all, IReadOnlyDictionary<string, int> own) =>
         all == 0
             ? []

@@ -3,17 +3,17 @@ using System.Text;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>Applies a plan of /proc/sys values, remembers what was there before, and puts it back. What was there is
-/// kept in a file, too, so that the next run knows it after a crash. Several processes of a host may want the same
-/// value: what the first found there is what all of them remember, and the last one puts it back.</summary>
-/// <param name="memory">The file; null for none.</param>
-/// <param name="root">/proc/sys, or a folder of a test.</param>
+/// <summary>Applies sysctl values and later restores the originals. The originals are also saved in a file, so that
+/// they survive a crash. If several processes on a host set the same value, all record the original that the first one
+/// found, and the last to exit restores it.</summary>
+/// <param name="memory">The file for the original values; null for none.</param>
+/// <param name="root">/proc/sys, or a test directory.</param>
 public sealed class KernelSettings(string? memory, string root = "/proc/sys")
 {
     private readonly Dictionary<string, string> _before = new(StringComparer.Ordinal);
     private readonly Dictionary<string, KernelSetting> _wanted = new(StringComparer.Ordinal);
 
-    /// <summary>Reads what an earlier run left changed.</summary>
+    /// <summary>Loads the original values that an earlier run saved and did not restore.</summary>
     public void Recall()
     {
         if (memory is null || !File.Exists(memory))
@@ -30,8 +30,8 @@ public sealed class KernelSettings(string? memory, string root = "/proc/sys")
         }
     }
 
-    /// <summary>Applies settings. A value that the kernel does not have is left out.</summary>
-    /// <returns>What could not be set.</returns>
+    /// <summary>Applies settings, skipping those that this kernel does not have.</summary>
+    /// <returns>A message for each setting that could not be written.</returns>
     public IReadOnlyList<string> Apply(IEnumerable<KernelSetting> settings, bool isOurDevice = false)
     {
         var failed = new List<string>();
@@ -58,7 +58,8 @@ public sealed class KernelSettings(string? memory, string root = "/proc/sys")
         return failed;
     }
 
-    /// <summary>So that a device of ours can be without reverse-path filter: it must not hold for all.</summary>
+    /// <summary>Moves the rp_filter value from "all" to the individual interfaces, so that a macvlan can turn it
+    /// off.</summary>
     public void LiftReversePathFilter()
     {
         var folder = Path.Combine(root, "net/ipv4/conf");
@@ -73,8 +74,8 @@ public sealed class KernelSettings(string? memory, string root = "/proc/sys")
         _ = Apply(KernelSettingPlan.LiftReversePathFilter(NumberOf("net/ipv4/conf/all/rp_filter"), own));
     }
 
-    /// <summary>Sets again what somebody else has changed meanwhile.</summary>
-    /// <returns>What it was.</returns>
+    /// <summary>Reapplies settings that another program has changed.</summary>
+    /// <returns>A message for each such setting.</returns>
     public IReadOnlyList<string> Verify()
     {
         var changed = new List<string>();
@@ -90,10 +91,11 @@ public sealed class KernelSettings(string? memory, string root = "/proc/sys")
         return changed;
     }
 
-    /// <summary>Puts back what was there before us.</summary>
+    /// <summary>Restores the original values, except those that another VRRP process still needs.</summary>
     public void Restore()
     {
-        // "all" last but one: first what stood on single devices would be covered by it anyway.
+        // In path order, "all" normally comes before the interfaces, so rp_filter stays in effect while their values
+        // are lowered again.
         var others = Others();
         foreach (var (path, value) in _before.OrderBy(pair => pair.Key, StringComparer.Ordinal))
         {
@@ -111,11 +113,12 @@ public sealed class KernelSettings(string? memory, string root = "/proc/sys")
         }
     }
 
-    /// <summary>Is this host a router for a family?</summary>
+    /// <summary>Returns true if IP forwarding is enabled for the address family.</summary>
     public bool IsForwarding(bool isIpv6) =>
         NumberOf(isIpv6 ? "net/ipv6/conf/all/forwarding" : "net/ipv4/ip_forward") == 1;
 
-    // What other processes of this host changed and will put back: their files stand beside ours.
+    // Returns the original values saved by the other VRRP processes on this host, whose files are in the same
+    // directory.
     private Dictionary<string, string> Others()
     {
         var others = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -140,7 +143,7 @@ public sealed class KernelSettings(string? memory, string root = "/proc/sys")
             }
             catch (IOException)
             {
-                // It ended just now.
+                // That process has just exited and deleted its file.
             }
         }
 

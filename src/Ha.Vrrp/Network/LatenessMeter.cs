@@ -3,24 +3,26 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>How late this host wakes the real-time thread: a histogram in powers of two that forgets slowly.</summary>
+/// <summary>Measures how late the real-time thread wakes up, in a histogram with power-of-two buckets whose old samples
+/// decay.</summary>
 public sealed class LatenessMeter
 {
     private const int Buckets = 40;
 
-    // Half is forgotten after so many: at 100 adverts a second that is five minutes.
+    // All counts are halved when the total reaches this, which first happens after five minutes at 100 advertisements
+    // per second.
     private const int HalfLife = 32_768;
 
     private readonly long[] _counts = new long[Buckets];
     private long _sum;
 
-    /// <summary>The worst of all, in nanoseconds.</summary>
+    /// <summary>The highest lateness so far, in nanoseconds.</summary>
     public long Worst { get; private set; }
 
-    /// <summary>How many were measured.</summary>
+    /// <summary>The total number of samples.</summary>
     public long Count { get; private set; }
 
-    /// <summary>Takes one in.</summary>
+    /// <summary>Adds a sample.</summary>
     public void Add(long nanoseconds)
     {
         var late = Math.Max(0, nanoseconds);
@@ -35,8 +37,8 @@ public sealed class LatenessMeter
         }
     }
 
-    /// <summary>So late is a share of all at most: the upper edge of its bucket.</summary>
-    /// <param name="share">Such as 0.999.</param>
+    /// <summary>Returns an upper bound for a quantile of the lateness, in nanoseconds.</summary>
+    /// <param name="share">The quantile, such as 0.999.</param>
     public long Quantile(double share)
     {
         var wanted = (long)Math.Ceiling(_sum * share);
@@ -53,8 +55,9 @@ public sealed class LatenessMeter
         return Worst;
     }
 
-    /// <summary>The shortest interval that this host can keep: four times what one in a thousand is late, so that the
-    /// three after which it is missed are twelve times that; and never under a centisecond.</summary>
+    /// <summary>The shortest advertisement interval that this host can sustain: four times the 99.9th percentile of
+    /// lateness, and at least one centisecond. The down interval of three advertisements is then twelve times that
+    /// percentile.</summary>
     public long Floor => Math.Max(VirtualRouterTimes.CentisecondNs, _sum < 1000 ? 0 : 4 * Quantile(0.999));
 
     private void Forget()

@@ -2,17 +2,17 @@ using System.Globalization;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>An interface that virtual routers speak on, as it is now.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Index">Its number.</param>
-/// <param name="Hardware">Its hardware address: six octets.</param>
-/// <param name="IsUp">It is switched on, and something is at the other end.</param>
+/// <summary>A snapshot of a network interface that virtual routers use.</summary>
+/// <param name="Name">The interface name.</param>
+/// <param name="Index">The interface index.</param>
+/// <param name="Hardware">The six-byte MAC address.</param>
+/// <param name="IsUp">True if the interface is up and has carrier.</param>
 public sealed record LinkDevice(string Name, int Index, byte[] Hardware, bool IsUp)
 {
     private const int RunningFlags = 0x41;
 
-    /// <summary>Looks it up.</summary>
-    /// <returns>Null when there is no such interface, or none with a hardware address like Ethernet's.</returns>
+    /// <summary>Looks up an interface by name.</summary>
+    /// <returns>Null if it does not exist or has no six-byte MAC address.</returns>
     public static LinkDevice? Find(string name)
     {
         var index = (int)LinkNative.IndexOf(name);
@@ -33,7 +33,7 @@ public sealed record LinkDevice(string Name, int Index, byte[] Hardware, bool Is
         }
     }
 
-    /// <summary>Is it switched on, with something at the other end?</summary>
+    /// <summary>Returns true if the named interface is up and has carrier.</summary>
     public static bool IsRunning(string name)
     {
         try
@@ -45,11 +45,11 @@ public sealed record LinkDevice(string Name, int Index, byte[] Hardware, bool Is
         }
         catch (Exception e) when (e is IOException or FormatException or UnauthorizedAccessException)
         {
-            // A device that is switched off has no readable carrier.
+            // Reading the carrier file fails while the interface is down.
             return false;
         }
     }
 
-    /// <summary>Do the kernel's flags say that it is on and has something at the other end?</summary>
+    /// <summary>Returns true if the flags include both IFF_UP and IFF_RUNNING.</summary>
     public static bool IsRunning(uint flags) => (flags & RunningFlags) == RunningFlags;
 }

@@ -3,79 +3,80 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>What the real-time threads tell the others.</summary>
+/// <summary>The events that the real-time threads report to the rest of the process. Each member lists the event
+/// properties that it uses.</summary>
 public enum LinkEventKind
 {
-    /// <summary>A role changed: From, To, Cause.</summary>
+    /// <summary>A router changed its role, as described by From, To and Cause.</summary>
     Became,
 
-    /// <summary>A note of the protocol: Note.</summary>
+    /// <summary>The state machine reported the diagnostic in Note.</summary>
     Note,
 
-    /// <summary>An advert was not taken: Number is the reason.</summary>
+    /// <summary>An advertisement was discarded. Number is the <see cref="VrrpDiscard"/> reason.</summary>
     Discarded,
 
-    /// <summary>Somebody else says that one of our addresses is theirs: Address.</summary>
+    /// <summary>Another host claims the virtual IP in Address.</summary>
     Conflict,
 
-    /// <summary>An address of ours was taken away by somebody, and set again: Address.</summary>
+    /// <summary>Another program removed the virtual IP in Address, and it was added again.</summary>
     Restored,
 
-    /// <summary>The kernel did not take an address: Address, Number is its error.</summary>
+    /// <summary>The kernel refused to add or remove Address. Number is the errno.</summary>
     Refused,
 
-    /// <summary>The kernel did not take a route or a rule: Length is its place in the router's list, Number the error.
-    /// </summary>
+    /// <summary>The kernel refused a route or rule. Length is its index in the router's list, and Number is the
+    /// errno.</summary>
     RouteRefused,
 
-    /// <summary>An interface came or went: Number is 1 or 0.</summary>
+    /// <summary>An interface went up (Number is 1) or down (Number is 0).</summary>
     Link,
 
-    /// <summary>An own address of an interface changed.</summary>
+    /// <summary>An address other than a virtual IP changed on an interface.</summary>
     Addresses,
 
-    /// <summary>An advert could not be sent: Number is the kernel's error.</summary>
+    /// <summary>An advertisement could not be sent. Number is the errno.</summary>
     SendFailed,
 
-    /// <summary>The host woke us late: Length.</summary>
+    /// <summary>The thread woke up Length nanoseconds late.</summary>
     Late,
 }
 
-/// <summary>One of them: a value without allocation.</summary>
+/// <summary>An event from the real-time threads. It is a struct so that reporting it does not allocate.</summary>
 public readonly record struct LinkEvent
 {
-    /// <summary>What.</summary>
+    /// <summary>The kind of event, which determines the properties that apply.</summary>
     public required LinkEventKind Kind { get; init; }
 
-    /// <summary>When, by the real-time path's clock.</summary>
+    /// <summary>When the event occurred, on <see cref="LinkClock"/>.</summary>
     public long At { get; init; }
 
-    /// <summary>Of which router: its index; of a link the number of the interface.</summary>
+    /// <summary>The router's index, or the interface index for interface events.</summary>
     public int Router { get; init; }
 
-    /// <summary>Role before.</summary>
+    /// <summary>The previous role.</summary>
     public VirtualRouterRole From { get; init; }
 
-    /// <summary>Role now.</summary>
+    /// <summary>The new role.</summary>
     public VirtualRouterRole To { get; init; }
 
-    /// <summary>Why.</summary>
+    /// <summary>The reason for the role change.</summary>
     public RoleCause Cause { get; init; }
 
-    /// <summary>What should be known.</summary>
+    /// <summary>The state machine's diagnostic.</summary>
     public VirtualRouterNote Note { get; init; }
 
-    /// <summary>An address.</summary>
+    /// <summary>The virtual IP concerned or the peer's address, depending on the kind.</summary>
     public VrrpAddress Address { get; init; }
 
-    /// <summary>A number.</summary>
+    /// <summary>An errno, discard reason, link state or peer priority, depending on the kind.</summary>
     public int Number { get; init; }
 
-    /// <summary>A length in nanoseconds.</summary>
+    /// <summary>A duration in nanoseconds or the index of a route, depending on the kind.</summary>
     public long Length { get; init; }
 }
 
-/// <summary>What the others tell the real-time thread: an event for one router.</summary>
-/// <param name="Router">Its index.</param>
-/// <param name="Event">What happened.</param>
+/// <summary>An input that another thread queues for the advertisement thread.</summary>
+/// <param name="Router">The router's index.</param>
+/// <param name="Event">The state machine event.</param>
 internal readonly record struct LinkCommand(int Router, VirtualRouterEvent Event);

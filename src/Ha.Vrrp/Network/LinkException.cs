@@ -1,4 +1,5 @@
 namespace Ha.Vrrp.Network;
 
-/// <summary>The host does not let a virtual router run: the message says what, and what it needs.</summary>
+/// <summary>Thrown when a virtual router cannot run on this host. The message names the failure and what is
+/// required.</summary>
 public sealed class LinkException(string message) : Exception(message);

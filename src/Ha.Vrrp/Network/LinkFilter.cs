@@ -2,11 +2,13 @@ using System.Buffers.Binary;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>The packet filter of a link: adverts, and ARP or neighbour advertisements that speak of our addresses. All
-/// else never wakes us. Source: the kernel's filter documentation (classic BPF).</summary>
+/// <summary>Builds the classic BPF filter for an interface's packet socket. It passes VRRP, ARP from the virtual IPs,
+/// and neighbor advertisements, so other traffic never wakes the thread. Source: the kernel's socket filter
+/// documentation.</summary>
 internal static class LinkFilter
 {
-    /// <summary>With more addresses than this all ARP comes through, and the program looks itself.</summary>
+    /// <summary>With more addresses than this, the filter passes all ARP and the addresses are compared in user
+    /// space.</summary>
     public const int MaxAddresses = 60;
 
     private const ushort LoadHalf = 0x28;
@@ -21,14 +23,14 @@ internal static class LinkFilter
     private const uint Ipv6NextHeader = 20;
     private const uint Icmpv6Type = 54;
 
-    /// <summary>The program for frames that begin with their Ethernet header.</summary>
-    /// <param name="addresses">IPv4 addresses whose ARP matters, as numbers.</param>
+    /// <summary>Returns the filter program for frames that start with an Ethernet header.</summary>
+    /// <param name="addresses">The IPv4 addresses to watch in ARP, as integers.</param>
     public static LinkNative.FilterStep[] Of(IReadOnlyList<uint> addresses)
     {
         var arp = addresses.Count > MaxAddresses ? [] : addresses;
         var steps = new List<LinkNative.FilterStep> { Step(LoadHalf, 12) };
 
-        // Each part jumps over itself when the frame is another kind.
+        // Each protocol's section starts with a jump that skips the section if the EtherType differs.
         var arpPart = new List<LinkNative.FilterStep>();
         if (addresses.Count > MaxAddresses)
         {
@@ -67,10 +69,10 @@ internal static class LinkFilter
         return [.. steps];
     }
 
-    /// <summary>Lets nothing through: for sockets that only have to exist.</summary>
+    /// <summary>Returns a filter that drops everything, for sockets that never read.</summary>
     public static LinkNative.FilterStep[] Nothing() => [Step(Return, 0)];
 
-    /// <summary>An IPv4 address as the filter compares it.</summary>
+    /// <summary>Converts an IPv4 address to the integer that the filter compares.</summary>
     public static uint NumberOf(ReadOnlySpan<byte> address) => BinaryPrimitives.ReadUInt32BigEndian(address);
 
     private static LinkNative.FilterStep Step(ushort code, uint value, byte ifTrue = 0, byte ifFalse = 0) =>

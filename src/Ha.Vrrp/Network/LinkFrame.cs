@@ -2,30 +2,30 @@ using System.Buffers.Binary;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>What came from a link.</summary>
+/// <summary>The kinds of frames that the real-time path handles.</summary>
 internal enum LinkFrameKind
 {
-    /// <summary>An IPv4 packet of protocol 112.</summary>
+    /// <summary>An IPv4 packet with protocol 112 (VRRP).</summary>
     Advert4,
 
-    /// <summary>The same for IPv6.</summary>
+    /// <summary>An IPv6 packet with protocol 112 (VRRP).</summary>
     Advert6,
 
-    /// <summary>ARP by someone who claims an IPv4 address.</summary>
+    /// <summary>An ARP packet, whose sender claims an IPv4 address.</summary>
     Claim4,
 
-    /// <summary>A neighbour advertisement for an IPv6 address.</summary>
+    /// <summary>A neighbor advertisement, whose sender claims an IPv6 address.</summary>
     Claim6,
 }
 
-/// <summary>A frame, taken apart without a copy: where its parts are.</summary>
-/// <param name="Kind">What it is.</param>
-/// <param name="Sender">Offset of the sender's IP address; of a claim the address that is claimed.</param>
-/// <param name="Target">Offset of the destination's IP address.</param>
-/// <param name="Hardware">Offset of the hardware address that sends, or that a claim names.</param>
-/// <param name="Payload">Offset of the advert.</param>
-/// <param name="Length">Bytes of the advert, by the IP header: padding of the link is not in it.</param>
-/// <param name="TimeToLive">TTL, or hop limit.</param>
+/// <summary>The positions of the fields in a received frame, so that it can be read without copying.</summary>
+/// <param name="Kind">The kind of frame.</param>
+/// <param name="Sender">The offset of the source IP address or, for a claim, of the claimed address.</param>
+/// <param name="Target">The offset of the destination IP address.</param>
+/// <param name="Hardware">The offset of the source MAC address or, for a claim, of the claimed MAC address.</param>
+/// <param name="Payload">The offset of the payload.</param>
+/// <param name="Length">The payload length according to the IP header, without Ethernet padding.</param>
+/// <param name="TimeToLive">The TTL or hop limit.</param>
 internal readonly record struct LinkFrame(
     LinkFrameKind Kind, int Sender, int Target, int Hardware, int Payload, int Length, byte TimeToLive)
 {
@@ -37,11 +37,11 @@ internal readonly record struct LinkFrame(
     private const byte Vrrp = 112;
     private const byte Icmpv6 = 58;
 
-    /// <summary>Bytes of an address of this family.</summary>
+    /// <summary>The length of an IP address in this frame.</summary>
     public int AddressBytes => Kind is LinkFrameKind.Advert4 or LinkFrameKind.Claim4 ? 4 : 16;
 
-    /// <summary>Takes apart bytes that anyone on the link may have sent.</summary>
-    /// <returns>False for all that is of no use: too short, fragments, other protocols. Throws nothing.</returns>
+    /// <summary>Parses an untrusted frame without throwing.</summary>
+    /// <returns>False for truncated frames, fragments and other protocols.</returns>
     public static bool TryRead(ReadOnlySpan<byte> frame, out LinkFrame result)
     {
         result = default;
@@ -103,7 +103,8 @@ internal readonly record struct LinkFrame(
             return true;
         }
 
-        // A neighbour advertisement: the hardware address of its option, or of its frame.
+        // For a neighbor advertisement, use the MAC address in its target link-layer option, or else the frame's
+        // source.
         if (packet[6] != Icmpv6 || length < NeighbourBytes || packet[7] != 255 || packet[Ipv6Bytes] != 136)
         {
             return false;

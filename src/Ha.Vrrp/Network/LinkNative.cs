@@ -2,8 +2,8 @@ using System.Runtime.InteropServices;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>The system calls of the real-time path. Sources: packet(7), raw(7), sched(7), the kernel's headers for
-/// this kind of machine. Nothing here allocates.</summary>
+/// <summary>The system calls of the real-time path. None of them allocates. Sources: packet(7), raw(7), sched(7) and
+/// the kernel headers for the target architecture.</summary>
 internal static unsafe partial class LinkNative
 {
     public const int FamilyIpv4 = 2;
@@ -46,10 +46,10 @@ internal static unsafe partial class LinkNative
     public const int SchedulingFifo = 1;
     public const int ResetOnFork = 0x40000000;
 
-    /// <summary>MCL_CURRENT, MCL_FUTURE and MCL_ONFAULT: what is touched stays in memory, and no more.</summary>
+    /// <summary>MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT: locks each page when it is first touched.</summary>
     public const int LockOnFault = 7;
 
-    /// <summary>What a wait for several descriptors is told.</summary>
+    /// <summary>struct pollfd.</summary>
     [StructLayout(LayoutKind.Sequential)]
     public struct PollEntry
     {
@@ -100,7 +100,7 @@ internal static unsafe partial class LinkNative
         public int Flags;
     }
 
-    /// <summary>struct sock_filter: one step of a packet filter.</summary>
+    /// <summary>struct sock_filter: one BPF instruction.</summary>
     [StructLayout(LayoutKind.Sequential)]
     public struct FilterStep
     {

@@ -1,7 +1,7 @@
 namespace Ha.Vrrp.Network;
 
-/// <summary>A queue from one thread to one other, of fixed size, without locks and without allocation.</summary>
-/// <param name="size">How many it holds: a power of two.</param>
+/// <summary>A fixed-size single-producer, single-consumer queue that neither locks nor allocates.</summary>
+/// <param name="size">The capacity, which must be a power of two.</param>
 internal sealed class LinkRing<T>(int size)
     where T : struct
 {
@@ -9,11 +9,11 @@ internal sealed class LinkRing<T>(int size)
     private long _taken;
     private long _put;
 
-    /// <summary>How many were lost because nobody took them.</summary>
+    /// <summary>The number of items dropped because the queue was full.</summary>
     public long Lost { get; private set; }
 
-    /// <summary>Puts one in; called by one thread alone.</summary>
-    /// <returns>False when it is full: the item is lost, and counted.</returns>
+    /// <summary>Enqueues an item. Only the producer thread may call this.</summary>
+    /// <returns>False if the queue is full; the item is then dropped and counted.</returns>
     public bool TryPut(in T item)
     {
         if (_put - Volatile.Read(ref _taken) == _items.Length)
@@ -27,7 +27,7 @@ internal sealed class LinkRing<T>(int size)
         return true;
     }
 
-    /// <summary>Takes the oldest; called by one thread alone.</summary>
+    /// <summary>Dequeues the oldest item. Only the consumer thread may call this.</summary>
     public bool TryTake(out T item)
     {
         if (_taken == Volatile.Read(ref _put))

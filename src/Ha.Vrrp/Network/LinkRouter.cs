@@ -3,54 +3,49 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>One virtual router as the adverts' thread has it.</summary>
-/// <param name="settings">What the configuration says.</param>
-/// <param name="sender">Its voice.</param>
-/// <param name="addresses">Its addresses.</param>
+/// <summary>The advertisement thread's runtime objects for one virtual router.</summary>
+/// <param name="settings">The router's configuration.</param>
+/// <param name="sender">Sends its advertisements.</param>
+/// <param name="addresses">Its virtual IPs.</param>
 /// <param name="port">Its interface.</param>
-/// <param name="place">Its place among the routers of the interface.</param>
-/// <param name="members">Addresses of the other members; empty for anybody's.</param>
+/// <param name="place">Its index among the routers on that interface.</param>
+/// <param name="members">The addresses of the other members; if empty, every sender counts as a member.</param>
 internal sealed class LinkRouter(
     VirtualRouterSettings settings, AdvertSender sender, HeldAddress[] addresses, LinkPort port, int place,
     VrrpAddress[] members)
 {
-    // A clock may be off by so much before signatures of its host count as old.
+    // The minimum clock difference that is tolerated before a sender's HMAC trailers are rejected as stale.
     private const int LeastWindowSeconds = 5;
 
-    /// <summary>What the configuration says.</summary>
     public VirtualRouterSettings Settings { get; } = settings;
 
-    /// <summary>Its voice.</summary>
     public AdvertSender Sender { get; } = sender;
 
-    /// <summary>Its addresses.</summary>
     public HeldAddress[] Addresses { get; } = addresses;
 
-    /// <summary>The routes and rules that come and go with them.</summary>
+    /// <summary>The routes and rules that are installed together with the addresses.</summary>
     public HeldRoute[] Routes { get; } = HeldRoute.AllOf(settings);
 
-    /// <summary>What it counted.</summary>
     public RouterCounters Counters { get; } = new();
 
-    /// <summary>What was heard of signed adverts.</summary>
+    /// <summary>The last HMAC sequence number of each sender, for replay protection.</summary>
     public SenderSequences Sequences { get; } = new();
 
-    /// <summary>Its interface.</summary>
     public LinkPort Port { get; } = port;
 
-    /// <summary>Its place among the routers of the interface.</summary>
+    /// <summary>This router's index among the routers on its interface.</summary>
     public int Place { get; } = place;
 
-    /// <summary>When the newest packet came.</summary>
+    /// <summary>When the latest advertisement arrived.</summary>
     public long SeenAt { get; set; }
 
-    /// <summary>When the last claim of one of its addresses was answered.</summary>
+    /// <summary>When an address conflict was last handled.</summary>
     public long ConflictAt { get; set; }
 
-    /// <summary>Is a sender one of the members?</summary>
+    /// <summary>Returns true if the sender is a configured member, or if no member addresses are configured.</summary>
     public bool IsMember(VrrpAddress sender) => members.Length == 0 || Array.IndexOf(members, sender) >= 0;
 
-    /// <summary>Does the trailer of an advert let it in?</summary>
+    /// <summary>Checks an advertisement's HMAC trailer and, if it is valid, records its sequence number.</summary>
     public VrrpDiscard JudgeTrailer(ReadOnlySpan<byte> payload, in VrrpAdvert advert, VrrpAddress sender)
     {
         if (Settings.TrailerMode == VrrpTrailerMode.Off)
@@ -71,32 +66,30 @@ internal sealed class LinkRouter(
     }
 }
 
-/// <summary>An interface with its socket, and the routers that speak on it.</summary>
+/// <summary>A network interface with its packet socket and the virtual routers that use it.</summary>
 /// <param name="device">The interface.</param>
-/// <param name="socket">Its socket.</param>
-/// <param name="routers">Indexes of the routers.</param>
-/// <param name="settings">Their settings.</param>
+/// <param name="socket">Its packet socket.</param>
+/// <param name="routers">The routers' indexes in the plan.</param>
+/// <param name="settings">The routers' settings, in the same order.</param>
 internal sealed class LinkPort(
     LinkDevice device, LinkSocket socket, int[] routers, VirtualRouterSettings[] settings)
 {
-    /// <summary>The interface.</summary>
     public LinkDevice Device { get; } = device;
 
-    /// <summary>Its socket.</summary>
     public LinkSocket Socket { get; } = socket;
 
-    /// <summary>Indexes of the routers.</summary>
+    /// <summary>The routers' indexes in the plan.</summary>
     public int[] Routers { get; } = routers;
 
-    /// <summary>Their settings, in the same order.</summary>
+    /// <summary>The routers' settings, in the order of <see cref="Routers"/>.</summary>
     public VirtualRouterSettings[] Settings { get; } = settings;
 
-    /// <summary>The addresses that they speak from, in the same order.</summary>
+    /// <summary>The routers' source addresses, in the order of <see cref="Routers"/>.</summary>
     public VrrpAddress[] Own { get; } = new VrrpAddress[routers.Length];
 
-    /// <summary>Packets of protocol 112 that are for none of them.</summary>
+    /// <summary>The number of IP protocol 112 packets that matched no router on this interface.</summary>
     public long Strangers { get; set; }
 
-    /// <summary>It carries, as the routers were told last.</summary>
+    /// <summary>The link state that was last reported to the routers.</summary>
     public bool IsUp { get; set; } = device.IsUp;
 }

@@ -1,28 +1,28 @@
 namespace Ha.Vrrp.Network;
 
-/// <summary>Wakes a thread that waits for descriptors. Source: eventfd(2).</summary>
+/// <summary>An eventfd that wakes a thread from poll. Source: eventfd(2).</summary>
 internal sealed unsafe class LinkSignal : IDisposable
 {
-    /// <summary>What the waiting thread polls.</summary>
+    /// <summary>The descriptor that the waiting thread polls.</summary>
     public int Descriptor { get; } = LinkNative.EventDescriptor(0, LinkNative.CloseOnExec | LinkNative.NonBlocking);
 
-    /// <summary>Wakes it.</summary>
+    /// <summary>Wakes the waiting thread.</summary>
     public void Raise()
     {
         var one = 1UL;
         _ = LinkNative.Write(Descriptor, &one, sizeof(ulong));
     }
 
-    /// <summary>Forgets what was raised so far.</summary>
+    /// <summary>Resets the signal.</summary>
     public void Clear()
     {
         ulong count;
         _ = LinkNative.Read(Descriptor, &count, sizeof(ulong));
     }
 
-    /// <summary>Waits until it is raised.</summary>
-    /// <param name="nanoseconds">At most so long.</param>
-    /// <returns>False when the time ran out.</returns>
+    /// <summary>Waits until the signal is raised, and resets it.</summary>
+    /// <param name="nanoseconds">The timeout.</param>
+    /// <returns>False on timeout.</returns>
     public bool Wait(long nanoseconds)
     {
         var entry = new LinkNative.PollEntry { Descriptor = Descriptor, Events = LinkNative.PollIn };
@@ -37,8 +37,8 @@ internal sealed unsafe class LinkSignal : IDisposable
         return true;
     }
 
-    /// <summary>Waits until another descriptor can be read.</summary>
-    /// <returns>False when the time ran out.</returns>
+    /// <summary>Waits until any given descriptor is readable.</summary>
+    /// <returns>False on timeout.</returns>
     public static bool WaitFor(int descriptor, TimeSpan limit)
     {
         var entry = new LinkNative.PollEntry { Descriptor = descriptor, Events = LinkNative.PollIn };

@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>One interface, raw: frames in with the kernel's time of arrival, frames out as they are. It never blocks.
-/// </summary>
+/// <summary>A non-blocking raw packet socket on one interface. It receives frames with their kernel timestamps and
+/// sends complete Ethernet frames.</summary>
 internal sealed unsafe class LinkSocket : IDisposable
 {
     private const int FrameBytes = 2048;
@@ -12,7 +12,7 @@ internal sealed unsafe class LinkSocket : IDisposable
     private const int BufferBytes = 1 << 20;
     private const ushort AllTypes = 3;
 
-    // skb priority 7: before everything else where the device has several queues (TC_PRIO_CONTROL).
+    // TC_PRIO_CONTROL: these frames go first if the device has several queues.
     private const int ControlPriority = 7;
 
     private readonly byte* _room;
@@ -23,10 +23,10 @@ internal sealed unsafe class LinkSocket : IDisposable
     private readonly int _joined6;
     private int _device;
 
-    /// <summary>Opens it.</summary>
-    /// <param name="device">Number of the interface.</param>
-    /// <param name="addresses">IPv4 addresses whose ARP matters.</param>
-    /// <exception cref="LinkException">The kernel does not let us.</exception>
+    /// <summary>Opens the socket.</summary>
+    /// <param name="device">The interface index.</param>
+    /// <param name="addresses">The IPv4 addresses to watch in ARP.</param>
+    /// <exception cref="LinkException">The kernel refused, usually for lack of privileges.</exception>
     public LinkSocket(int device, IReadOnlyList<uint> addresses)
     {
         _device = device;
@@ -50,25 +50,26 @@ internal sealed unsafe class LinkSocket : IDisposable
         _message->PieceCount = 1;
         Listen(device);
 
-        // The interface itself must let the groups in, and switches that watch memberships must hear of us.
+        // Join the VRRP multicast groups, so that the NIC accepts them and switches with IGMP or MLD snooping forward
+        // them.
         _joined4 = Join4(device);
         _joined6 = Join6(device);
     }
 
-    /// <summary>What is polled.</summary>
+    /// <summary>The descriptor to poll.</summary>
     public int Descriptor { get; }
 
-    /// <summary>The frame that was received last.</summary>
+    /// <summary>The last frame received. The next receive overwrites it.</summary>
     public ReadOnlySpan<byte> Frame => new(_room, Length);
 
-    /// <summary>Its bytes.</summary>
+    /// <summary>The length of <see cref="Frame"/>.</summary>
     public int Length { get; private set; }
 
-    /// <summary>When the kernel got it, by <see cref="LinkClock"/>.</summary>
+    /// <summary>When the kernel received the frame, on <see cref="LinkClock"/>.</summary>
     public long ArrivedAt { get; private set; }
 
-    /// <summary>Takes one frame.</summary>
-    /// <returns>False when there is none.</returns>
+    /// <summary>Receives one frame into <see cref="Frame"/>.</summary>
+    /// <returns>False if none is waiting.</returns>
     public bool TryReceive()
     {
         _message->Control = _control;
@@ -84,8 +85,8 @@ internal sealed unsafe class LinkSocket : IDisposable
         return true;
     }
 
-    /// <summary>Sends a frame with its Ethernet header.</summary>
-    /// <returns>0, or the kernel's error number.</returns>
+    /// <summary>Sends a frame that includes its Ethernet header.</summary>
+    /// <returns>0, or the errno.</returns>
     public int Send(ReadOnlySpan<byte> frame)
     {
         _address->Family = LinkNative.FamilyPacket;
@@ -100,8 +101,7 @@ internal sealed unsafe class LinkSocket : IDisposable
         }
     }
 
-    /// <summary>Sends nothing and listens to nothing but another device from now on: the interface was made anew.
-    /// </summary>
+    /// <summary>Binds the socket to an interface for both sending and receiving.</summary>
     public void Listen(int device)
     {
         _device = device;
@@ -127,7 +127,7 @@ internal sealed unsafe class LinkSocket : IDisposable
         NativeMemory.Free(_address);
     }
 
-    /// <summary>Puts a packet filter on a socket.</summary>
+    /// <summary>Attaches a BPF filter to a socket.</summary>
     internal static void Filter(int descriptor, LinkNative.FilterStep[] steps)
     {
         fixed (LinkNative.FilterStep* first = steps)
@@ -141,7 +141,8 @@ internal sealed unsafe class LinkSocket : IDisposable
         }
     }
 
-    /// <summary>Turns an error into an exception with its sentence.</summary>
+    /// <summary>Returns a system call's result, or throws a <see cref="LinkException"/> with the errno text if it is
+    /// negative.</summary>
     internal static int Check(int result, string what) => result >= 0
         ? result
         : throw new LinkException(
@@ -149,7 +150,7 @@ internal sealed unsafe class LinkSocket : IDisposable
 
     private static int Join4(int device)
     {
-        // struct ip_mreqn: group, own address, device.
+        // struct ip_mreqn: group address, local address, interface index.
         var socket = LinkNative.Open(LinkNative.FamilyIpv4, LinkNative.Datagram | LinkNative.CloseOnExec, 0);
         Span<byte> request = stackalloc byte[12];
         request.Clear();
@@ -185,7 +186,8 @@ internal sealed unsafe class LinkSocket : IDisposable
         return socket;
     }
 
-    // The kernel's stamp is a time of day: its age is what counts.
+    // The kernel's timestamp is wall-clock time, so convert it to the monotonic clock by way of its age. An implausible
+    // age, as after a clock step, is ignored.
     private long ArrivalOf(int controlBytes)
     {
         var now = LinkClock.Now;

@@ -2,15 +2,15 @@ using System.Buffers.Binary;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>Writes a message of netlink whose length is not known before. Numbers have their low byte first, as on this
-/// kind of machine. Source: netlink(7).</summary>
+/// <summary>Builds a netlink message whose length is not known in advance. Integers are little-endian, the byte order
+/// of the target architecture. Source: netlink(7).</summary>
 internal sealed class NetlinkWriter
 {
     private readonly List<byte> _bytes = [];
 
-    /// <summary>Begins one.</summary>
-    /// <param name="type">Its type.</param>
-    /// <param name="flags">NLM_F flags.</param>
+    /// <summary>Starts a message.</summary>
+    /// <param name="type">The netlink message type.</param>
+    /// <param name="flags">The NLM_F flags.</param>
     public NetlinkWriter(ushort type, ushort flags)
     {
         Number(0);
@@ -20,19 +20,19 @@ internal sealed class NetlinkWriter
         Number(0);
     }
 
-    /// <summary>How long it is by now.</summary>
+    /// <summary>The number of bytes written so far.</summary>
     public int Length => _bytes.Count;
 
-    /// <summary>Adds bytes as they are.</summary>
+    /// <summary>Appends raw bytes.</summary>
     public void Bytes(params ReadOnlySpan<byte> bytes) => _bytes.AddRange(bytes);
 
-    /// <summary>Adds a number of four bytes.</summary>
+    /// <summary>Appends a 32-bit integer.</summary>
     public void Number(uint number) => _bytes.AddRange(BitConverter.GetBytes(number));
 
-    /// <summary>Adds an attribute that is a number.</summary>
+    /// <summary>Appends an attribute with a 32-bit value.</summary>
     public void Put(ushort type, uint number) => Put(type, BitConverter.GetBytes(number));
 
-    /// <summary>Adds an attribute.</summary>
+    /// <summary>Appends an attribute with a raw value.</summary>
     public void Put(ushort type, ReadOnlySpan<byte> value)
     {
         var start = Open(type);
@@ -40,8 +40,8 @@ internal sealed class NetlinkWriter
         Close(start);
     }
 
-    /// <summary>Begins an attribute that holds others.</summary>
-    /// <returns>What <see cref="Close"/> wants.</returns>
+    /// <summary>Starts a nested attribute.</summary>
+    /// <returns>The offset to pass to <see cref="Close"/>.</returns>
     public int Open(ushort type)
     {
         var start = Length;
@@ -50,8 +50,8 @@ internal sealed class NetlinkWriter
         return start;
     }
 
-    /// <summary>Ends what began at <paramref name="start"/>: its length stands first, and what follows begins at a multiple
-    /// of four.</summary>
+    /// <summary>Ends the attribute at offset <paramref name="start"/>: fills in its length and pads to a multiple of
+    /// four bytes.</summary>
     public void Close(int start)
     {
         var length = BitConverter.GetBytes((ushort)(Length - start));
@@ -62,7 +62,7 @@ internal sealed class NetlinkWriter
         }
     }
 
-    /// <summary>The whole message.</summary>
+    /// <summary>Returns the finished message, with its total length filled in.</summary>
     public byte[] ToArray()
     {
         var message = _bytes.ToArray();

@@ -4,8 +4,8 @@ using System.Runtime.InteropServices;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>Adverts to single members: the kernel finds their hardware addresses. It also keeps the kernel from
-/// answering their adverts with "protocol unreachable".</summary>
+/// <summary>A raw IP socket for unicast advertisements, which lets the kernel resolve the peers' MAC addresses. Having
+/// it open also stops the kernel from answering their advertisements with ICMP "protocol unreachable".</summary>
 internal sealed unsafe class PeerSocket : IDisposable
 {
     private const int AddressRoom = 28;
@@ -15,11 +15,11 @@ internal sealed unsafe class PeerSocket : IDisposable
     private readonly int _descriptor;
     private readonly byte[][] _peers;
 
-    /// <summary>Opens it.</summary>
-    /// <param name="source">Our address.</param>
-    /// <param name="peers">Theirs.</param>
-    /// <param name="device">Number of the interface.</param>
-    /// <exception cref="LinkException">The kernel does not let us.</exception>
+    /// <summary>Opens the socket.</summary>
+    /// <param name="source">The local address to bind.</param>
+    /// <param name="peers">The peers' addresses.</param>
+    /// <param name="device">The interface index.</param>
+    /// <exception cref="LinkException">The socket cannot be opened or bound.</exception>
     public PeerSocket(IPAddress source, IReadOnlyList<IPAddress> peers, int device)
     {
         var isV6 = source.AddressFamily == AddressFamily.InterNetworkV6;
@@ -53,8 +53,8 @@ internal sealed unsafe class PeerSocket : IDisposable
 
     private uint PeerLength { get; }
 
-    /// <summary>Sends an advert to one member.</summary>
-    /// <returns>0, or the kernel's error number.</returns>
+    /// <summary>Sends an advertisement to the peer with the given index.</summary>
+    /// <returns>0, or the errno.</returns>
     public int Send(int peer, ReadOnlySpan<byte> advert)
     {
         fixed (byte* start = advert)
@@ -71,7 +71,7 @@ internal sealed unsafe class PeerSocket : IDisposable
     private static uint LengthOf(IPAddress address) =>
         address.AddressFamily == AddressFamily.InterNetworkV6 ? 28u : 16u;
 
-    // sockaddr_in and sockaddr_in6; a link-local address needs its device.
+    // Encodes a sockaddr_in or sockaddr_in6. A link-local address needs the interface index as its scope ID.
     private static byte[] Encode(IPAddress address, int device)
     {
         var room = new byte[AddressRoom];

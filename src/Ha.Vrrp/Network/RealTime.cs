@@ -6,49 +6,53 @@ using Ha.Resources.Linux.Processes;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>What makes a thread real-time. Source: own measurements on .NET 10: without allocation a thread under
-/// SCHED_FIFO wakes as a C program does; memory is locked when it is touched, since locking all would quadruple it.
-/// A thread ends, and a child is reaped, only without real time: the kernel then clears what /proc shows of it, and
-/// spins until others who do so are through, which real-time threads on all processors keep from running for ever.
-/// </summary>
+/// <summary>Sets up real-time scheduling and memory locking for the VRRP threads.</summary>
+/// <remarks>
+/// <para>In measurements on .NET 10, a SCHED_FIFO thread that does not allocate wakes as promptly as a C program. Pages
+/// are locked only when touched, because locking everything would quadruple memory use.</para>
+/// <para>A thread must leave real-time scheduling before it exits or reaps a child. The kernel then flushes the task's
+/// /proc entries and spins until other tasks doing the same have finished. If real-time threads occupy all CPUs, those
+/// tasks never run.</para>
+/// </remarks>
 public static unsafe class RealTime
 {
-    /// <summary>Of the thread that sends and hears adverts.</summary>
+    /// <summary>The SCHED_FIFO priority of the advertisement thread.</summary>
     public const int LoopPriority = 50;
 
-    /// <summary>Of the thread that sets addresses.</summary>
+    /// <summary>The SCHED_FIFO priority of the address thread.</summary>
     public const int HandPriority = 49;
 
-    /// <summary>Of the thread that stands behind them both.</summary>
+    /// <summary>The SCHED_FIFO priority of the guard.</summary>
     public const int GuardPriority = 48;
 
-    // The most that a thread without real time can have.
+    // The highest priority available without real-time scheduling.
     private const int HighestNice = -20;
 
-    /// <summary>Puts the calling thread under SCHED_FIFO, and nothing that it starts.</summary>
-    /// <returns>False when that may not be.</returns>
+    /// <summary>Switches the calling thread to SCHED_FIFO. New threads and child processes do not inherit the
+    /// policy.</summary>
+    /// <returns>False if this is not permitted.</returns>
     public static bool EnterAlone(int priority) =>
         LinkNative.SetScheduler(0, LinkNative.SchedulingFifo | LinkNative.ResetOnFork, &priority) == 0;
 
-    /// <summary>The same, and says what is in the way.</summary>
-    /// <returns>Empty, or why not.</returns>
+    /// <summary>Does the same as <see cref="EnterAlone"/>, but explains a failure.</summary>
+    /// <returns>An error message, or empty on success.</returns>
     public static string Enter(int priority) => EnterAlone(priority)
         ? ""
         : $"no real-time priority: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}; "
             + "it needs root or CAP_SYS_NICE, and in a control group its share of real time";
 
-    /// <summary>Makes the calling thread an ordinary one again.</summary>
+    /// <summary>Returns the calling thread to normal scheduling.</summary>
     public static void Leave()
     {
         var none = 0;
         _ = LinkNative.SetScheduler(0, LinkNative.SchedulingOther, &none);
     }
 
-    /// <summary>Prefers the threads that this process has, and those that they will start, to other programs. The
-    /// loop waits for them now and then, at a collection or a lock of the runtime's. They are not real-time: such
-    /// threads get priorities of the runtime's own, and who waits for a lock spins and keeps its holder from running.
-    /// </summary>
-    /// <returns>False when that may not be.</returns>
+    /// <summary>Gives all threads of this process, and those that they start later, the nice value -20, because the
+    /// advertisement thread sometimes waits for them during a garbage collection or on a runtime lock. They are not
+    /// made real-time, because the runtime would assign its own priorities, and a thread that spins on a lock could
+    /// then starve the lock's holder.</summary>
+    /// <returns>False if this is not permitted.</returns>
     public static bool PreferAll()
     {
         var isDone = true;
@@ -61,13 +65,14 @@ public static unsafe class RealTime
         return isDone;
     }
 
-    /// <summary>Keeps what is touched in memory.</summary>
-    /// <returns>Empty, or why not.</returns>
+    /// <summary>Locks each page in memory once it is touched.</summary>
+    /// <returns>An error message, or empty on success.</returns>
     public static string LockMemory() => LinkNative.LockMemory(LinkNative.LockOnFault) == 0
         ? ""
         : $"memory is not locked: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}; it needs CAP_IPC_LOCK";
 
-    /// <summary>Translates the code of the real-time path now, so that no call waits for the compiler later.</summary>
+    /// <summary>JIT-compiles methods in advance, so that the real-time path does not wait for the compiler later. The
+    /// types are selected by namespace.</summary>
     public static void Prepare()
     {
         Marshal.PrelinkAll(typeof(LinkNative));

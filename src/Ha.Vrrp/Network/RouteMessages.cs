@@ -4,11 +4,13 @@ using Ha.Vrrp.Config.Routes;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>What the kernel is asked for when a route or a rule comes or goes. Sources: rtnetlink(7),
-/// linux/rtnetlink.h, linux/fib_rules.h. They are marked as ours, and only what is marked so is taken away.</summary>
+/// <summary>Encodes the rtnetlink messages that add and delete routes and policy routing rules. Each entry is tagged
+/// with protocol 112, and only entries with that tag are deleted. Sources: rtnetlink(7), linux/rtnetlink.h,
+/// linux/fib_rules.h.</summary>
 internal static class RouteMessages
 {
-    /// <summary>Who set a route, for `ip route`: the number that VRRP has among the protocols of IP.</summary>
+    /// <summary>The routing protocol tag that <c>ip route</c> shows as "proto 112". It reuses VRRP's IP protocol
+    /// number.</summary>
     public const byte Ours = 112;
 
     private const ushort NewRoute = 24;
@@ -26,11 +28,11 @@ internal static class RouteMessages
     private const byte HostScope = 254;
     private const int Invert = 2;
 
-    /// <summary>For a route.</summary>
+    /// <summary>Encodes the message for a route.</summary>
     /// <param name="route">The route.</param>
-    /// <param name="isNew">It comes.</param>
-    /// <param name="table">Number of its table.</param>
-    /// <param name="deviceOf">Number of an interface; 0 for none of that name.</param>
+    /// <param name="isNew">True to add it, false to delete it.</param>
+    /// <param name="table">The routing table number.</param>
+    /// <param name="deviceOf">Returns an interface's index, or 0 if it does not exist.</param>
     public static byte[] Of(Route route, bool isNew, uint table, Func<string, int> deviceOf)
     {
         var place = route.Place switch
@@ -71,7 +73,7 @@ internal static class RouteMessages
             var start = message.Open(9);
             foreach (var hop in route.Hops)
             {
-                // rtnexthop: its length, flags, weight less one, interface.
+                // struct rtnexthop: length, flags, weight minus one, interface index.
                 var at = message.Length;
                 message.Bytes(0, 0, hop.IsOnLink ? OnLink : (byte)0, (byte)(hop.Weight - 1));
                 message.Number(hop.Device.Length > 0 ? (uint)deviceOf(hop.Device) : 0);
@@ -90,11 +92,11 @@ internal static class RouteMessages
         return message.ToArray();
     }
 
-    /// <summary>For a rule.</summary>
+    /// <summary>Encodes the message for a rule.</summary>
     /// <param name="rule">The rule.</param>
-    /// <param name="isNew">It comes.</param>
-    /// <param name="priority">Its place.</param>
-    /// <param name="table">Number of its table; 0 for none.</param>
+    /// <param name="isNew">True to add it, false to delete it.</param>
+    /// <param name="priority">The rule's priority.</param>
+    /// <param name="table">The routing table number; 0 for none.</param>
     public static byte[] Of(RoutingRule rule, bool isNew, uint priority, uint table)
     {
         var message = new NetlinkWriter(

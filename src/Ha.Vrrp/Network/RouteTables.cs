@@ -2,14 +2,14 @@ using System.Globalization;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>The names of routing tables. Source: ip-route(8); the files are those of iproute2.</summary>
+/// <summary>Resolves routing table names from iproute2's rt_tables files. Source: ip-route(8).</summary>
 public static class RouteTables
 {
     private static readonly string[] s_folders = ["/etc/iproute2", "/usr/share/iproute2", "/usr/lib/iproute2"];
 
-    /// <summary>The number of a table.</summary>
-    /// <param name="name">A name or a number.</param>
-    /// <returns>0 for none of that name.</returns>
+    /// <summary>Returns the number of a routing table.</summary>
+    /// <param name="name">A table name or number.</param>
+    /// <returns>0 if the name is unknown.</returns>
     public static uint NumberOf(string name) => name switch
     {
         "main" => 254,

@@ -1,42 +1,42 @@
 namespace Ha.Vrrp.Network;
 
-/// <summary>What one virtual router has counted since the start. Written by the adverts' thread alone; others read
-/// numbers that may be a moment old.</summary>
+/// <summary>The statistics of one virtual router since the process started. Only the advertisement thread writes them,
+/// so other threads may read slightly stale values.</summary>
 public sealed class RouterCounters
 {
     private readonly long[] _discarded = new long[64];
 
-    /// <summary>Adverts sent.</summary>
+    /// <summary>The number of advertisements sent.</summary>
     public long Sent { get; internal set; }
 
-    /// <summary>Of them resignations.</summary>
+    /// <summary>The number of sent advertisements with priority 0.</summary>
     public long ResignsSent { get; internal set; }
 
-    /// <summary>Adverts that the kernel did not send.</summary>
+    /// <summary>The number of advertisements that the kernel failed to send.</summary>
     public long SendErrors { get; internal set; }
 
-    /// <summary>Adverts accepted.</summary>
+    /// <summary>The number of advertisements accepted.</summary>
     public long Received { get; internal set; }
 
-    /// <summary>Of them resignations.</summary>
+    /// <summary>The number of accepted advertisements with priority 0.</summary>
     public long ResignsReceived { get; internal set; }
 
-    /// <summary>How often it became active.</summary>
+    /// <summary>The number of transitions to Active.</summary>
     public long BecameActive { get; internal set; }
 
-    /// <summary>How often it stopped being active.</summary>
+    /// <summary>The number of transitions out of Active.</summary>
     public long LeftActive { get; internal set; }
 
-    /// <summary>How often addresses were announced.</summary>
+    /// <summary>The number of times that the addresses were announced.</summary>
     public long Announced { get; internal set; }
 
-    /// <summary>How often somebody else claimed one of our addresses.</summary>
+    /// <summary>The number of times that another host claimed one of the router's addresses.</summary>
     public long Conflicts { get; internal set; }
 
-    /// <summary>When the role changed last, by the real-time path's clock.</summary>
+    /// <summary>The time of the last role change, on <see cref="LinkClock"/>.</summary>
     public long ChangedAt { get; internal set; }
 
-    /// <summary>Adverts that were not taken, by the number of the reason.</summary>
+    /// <summary>The counts of discarded advertisements, indexed by <see cref="VrrpDiscard"/> value.</summary>
     public ReadOnlySpan<long> Discarded => _discarded;
 
     internal void Discard(int reason) => _discarded[reason & (_discarded.Length - 1)]++;

@@ -7,26 +7,27 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>The thread that hears and sends adverts: it waits for packets and deadlines, asks the protocol what
-/// follows, and does it. In its steady state it allocates nothing and waits for no lock.</summary>
+/// <summary>The advertisement thread: a real-time event loop that waits for packets and deadlines, runs the VRRP state
+/// machines and performs their effects. In steady state it neither allocates nor takes locks.</summary>
 internal sealed unsafe class RouterLoop : IDisposable
 {
-    // While there is nothing to do, it shows now and then that it lives.
+    // Wake at least this often to update the heartbeat, without which the address thread stops renewing leases.
     private const long LongestWaitNs = 200 * LinkClock.Millisecond;
 
-    // How long a resignation waits for the addresses to be gone.
+    // The maximum time that a resignation waits for the addresses to be removed.
     private const long ReleaseLimitNs = 50 * LinkClock.Millisecond;
 
-    // How long an advert of a handover waits for the addresses to be there: less than the next candidate waits for it.
+    // The maximum time that the first advertisement of a handover waits for the addresses to be added. It is shorter
+    // than the next candidate's takeover delay.
     private const long InstallLimitNs = 8 * LinkClock.Millisecond;
 
-    // Between copies of a resignation.
+    // The gap between the copies of a resignation.
     private const long CopyGapNs = LinkClock.Millisecond;
 
-    // A claim of one of our addresses is answered so often at most.
+    // The minimum time between two responses to an address conflict.
     private const long ConflictGapNs = 500 * LinkClock.Millisecond;
 
-    // Frames of one interface that are taken before anything else is looked at.
+    // The maximum number of frames read from one interface per pass, so that a flood cannot starve the timers.
     private const int MostFrames = 256;
     private const int QueueSize = 1024;
     private const int FloorEvery = 512;
@@ -53,14 +54,14 @@ internal sealed unsafe class RouterLoop : IDisposable
     private int _version;
     private volatile bool _isEnding;
 
-    /// <summary>Prepares it; <see cref="Start"/> begins.</summary>
+    /// <summary>Prepares the thread; <see cref="Start"/> runs it.</summary>
     /// <param name="routers">The virtual routers.</param>
-    /// <param name="ports">The interfaces that they speak on.</param>
-    /// <param name="groups">Which of them are active together.</param>
-    /// <param name="hand">Who sets addresses.</param>
-    /// <param name="watch">What the kernel tells of links and addresses.</param>
-    /// <param name="told">Raised when there is an event.</param>
-    /// <param name="board">Where the guard reads what was sent; null for no guard.</param>
+    /// <param name="ports">Their interfaces.</param>
+    /// <param name="groups">The sync groups.</param>
+    /// <param name="hand">The address thread.</param>
+    /// <param name="watch">The kernel's link and address notifications.</param>
+    /// <param name="told">Raised when an event is queued.</param>
+    /// <param name="board">The memory shared with the guard; null if there is no guard.</param>
     public RouterLoop(
         LinkRouter[] routers, LinkPort[] ports, RouterGroup[] groups, AddressHand hand, KernelWatch watch,
         LinkSignal told, GuardBoard? board)
@@ -90,27 +91,27 @@ internal sealed unsafe class RouterLoop : IDisposable
         }
     }
 
-    /// <summary>When it last moved.</summary>
+    /// <summary>When the loop last woke up.</summary>
     public long Heartbeat => Volatile.Read(ref _heartbeat);
 
-    /// <summary>How late the host wakes it.</summary>
+    /// <summary>How late the thread wakes up for its deadlines.</summary>
     public LatenessMeter Lateness { get; } = new();
 
-    /// <summary>What the others should know.</summary>
+    /// <summary>The events for the non-real-time threads.</summary>
     public LinkRing<LinkEvent> Events { get; } = new(QueueSize);
 
-    /// <summary>Why it has no real-time priority; empty when it has.</summary>
+    /// <summary>Why the thread has no real-time priority; empty if it has.</summary>
     public string PriorityProblem { get; private set; } = "";
 
-    /// <summary>Begins.</summary>
+    /// <summary>Starts the thread.</summary>
     public void Start()
     {
         _thread = new Thread(Run) { IsBackground = true, Name = "adverts" };
         _thread.Start();
     }
 
-    /// <summary>Tells it that something happened to a router.</summary>
-    /// <returns>False when its queue is full.</returns>
+    /// <summary>Queues an event for a router's state machine. Safe to call from any thread.</summary>
+    /// <returns>False if the queue is full.</returns>
     public bool Tell(int router, in VirtualRouterEvent what)
     {
         lock (_askGate)
@@ -125,7 +126,8 @@ internal sealed unsafe class RouterLoop : IDisposable
         return true;
     }
 
-    /// <summary>A whole copy of what a router knows, for other threads.</summary>
+    /// <summary>Returns a consistent copy of a router's state to another thread. It uses a seqlock: the version is odd
+    /// during an update.</summary>
     public VirtualRouterState Snapshot(int router)
     {
         while (true)
@@ -140,7 +142,7 @@ internal sealed unsafe class RouterLoop : IDisposable
         }
     }
 
-    /// <summary>Ends it: every router resigns, its addresses gone before.</summary>
+    /// <summary>Stops the thread and waits for it. Each active router removes its addresses and then resigns.</summary>
     public void End()
     {
         _isEnding = true;
@@ -164,7 +166,8 @@ internal sealed unsafe class RouterLoop : IDisposable
             Wait(due);
             Volatile.Write(ref _heartbeat, LinkClock.Now);
 
-            // Packets that came before a deadline count before it, however late we woke: whoever slept finds them here.
+            // Process queued packets before timers, so that a late wake-up does not expire the down timer although an
+            // advertisement arrived in time.
             TakeFrames();
             TakeKernelEvents();
             TakeCommands();
@@ -272,7 +275,7 @@ internal sealed unsafe class RouterLoop : IDisposable
             return;
         }
 
-        // The protocol's clock never goes back behind what it has seen.
+        // Clamp the arrival time, so that a router's packet timestamps never go backward.
         var index = port.Routers[verdict.Router];
         var router = _routers[index];
         var at = Math.Clamp(port.Socket.ArrivedAt, router.SeenAt, LinkClock.Now);
@@ -364,7 +367,8 @@ internal sealed unsafe class RouterLoop : IDisposable
         }
     }
 
-    // One of ours that somebody took away is set again; others may have been the address that we speak from.
+    // Restores a virtual IP that another program removed. Any other address change is reported, because it may affect
+    // the source address.
     private void TakeAddress(in AddressNotice notice)
     {
         var isOurs = false;
@@ -459,7 +463,8 @@ internal sealed unsafe class RouterLoop : IDisposable
         var isResign = effect.Priority == VirtualRouterTimes.ResignPriority;
         if (effect.AwaitsHand)
         {
-            // Whoever takes over must not find us answering for its addresses; whoever goes must not before we can.
+            // When resigning, remove the addresses before the successor takes over. When taking over, add them before
+            // the previous router releases its own.
             _hand.WaitUntilDone(isResign ? ReleaseLimitNs : InstallLimitNs);
         }
 

@@ -2,8 +2,8 @@ using Ha.Resources.Agents.Vip;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>The last right sequence of each sender whose trailers were right: what was sent before does not count
-/// again. Only who has the key gets in, so a handful of places is enough.</summary>
+/// <summary>Stores the last valid HMAC sequence number of each sender, for replay protection. Only senders that have
+/// the key get an entry, so a small table is enough.</summary>
 internal sealed class SenderSequences
 {
     private const int Places = 16;
@@ -12,14 +12,14 @@ internal sealed class SenderSequences
     private readonly ulong[] _sequences = new ulong[Places];
     private int _next;
 
-    /// <summary>Of a sender; 0 when it was not heard yet.</summary>
+    /// <summary>Returns a sender's last sequence number; 0 if the sender is unknown.</summary>
     public ulong Of(VrrpAddress sender)
     {
         var at = Array.IndexOf(_senders, sender);
         return at < 0 ? 0 : _sequences[at];
     }
 
-    /// <summary>Remembers it.</summary>
+    /// <summary>Stores a sender's sequence number, replacing the oldest entry if the table is full.</summary>
     public void Keep(VrrpAddress sender, ulong sequence)
     {
         var at = Array.IndexOf(_senders, sender);

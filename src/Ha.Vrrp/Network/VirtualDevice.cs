@@ -4,15 +4,16 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>A device with the virtual router's hardware address, on the interface. It is switched on only while we are
-/// active, so that a backup never says anything with that address.</summary>
+/// <summary>Manages the macvlan device that carries a router's virtual MAC. The device is up only while the router is
+/// active, so that a backup never transmits with that MAC.</summary>
 internal static class VirtualDevice
 {
-    /// <summary>The name of a router's device.</summary>
+    /// <summary>Returns the name of a router's macvlan, such as "vr4.51.2" (family, VRID and parent interface
+    /// index).</summary>
     public static string NameOf(VirtualRouterSettings settings, int parent) => string.Create(
         CultureInfo.InvariantCulture, $"vr{(settings.IsIpv6 ? 6 : 4)}.{settings.Vrid}.{parent}");
 
-    /// <summary>The hardware address as octets.</summary>
+    /// <summary>Returns the virtual MAC as six bytes.</summary>
     public static byte[] HardwareOf(VirtualRouterSettings settings)
     {
         var mac = settings.VirtualMac;
@@ -20,9 +21,9 @@ internal static class VirtualDevice
             (byte)mac];
     }
 
-    /// <summary>Makes it anew, switched off, and sets what the kernel must know of it. One that an earlier run left is
-    /// removed first, unless the addresses on it are in use.</summary>
-    /// <exception cref="LinkException">The kernel does not let us.</exception>
+    /// <summary>Creates the macvlan in the down state and applies its sysctls. A device left by an earlier run is
+    /// replaced, unless its addresses are still in use.</summary>
+    /// <exception cref="LinkException">The kernel refused to create the device.</exception>
     public static LinkDevice Create(
         NetlinkSocket netlink, VirtualRouterSettings settings, LinkDevice parent, KernelSettings kernel,
         bool isInUse = false)
@@ -52,7 +53,7 @@ internal static class VirtualDevice
         return device;
     }
 
-    /// <summary>Removes it, if it is there.</summary>
+    /// <summary>Deletes the device if it exists.</summary>
     public static void Remove(NetlinkSocket netlink, string name)
     {
         if ((int)LinkNative.IndexOf(name) is not 0 and var index)

@@ -6,8 +6,8 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>Everything of the link layer of this process: interfaces, devices, settings of the kernel, the two
-/// real-time threads. Made from a plan, ended as it was found.</summary>
+/// <summary>The network layer of a VRRP process: its sockets, macvlans, sysctls and two real-time threads. It is built
+/// from a plan, and restores the host's state when disposed.</summary>
 public sealed class VrrpLink : IDisposable
 {
     private readonly VrrpPlan _plan;
@@ -26,11 +26,12 @@ public sealed class VrrpLink : IDisposable
     private readonly AddressHand _hand;
     private readonly RouterLoop _loop;
 
-    /// <summary>Opens and makes what the plan needs. Nothing is sent yet.</summary>
-    /// <param name="plan">The plan.</param>
-    /// <param name="memory">A file that keeps what was in /proc/sys before; null for none.</param>
-    /// <param name="board">What a guard shares with us: what it keeps is taken up. Null for no guard.</param>
-    /// <exception cref="LinkException">The host does not let us.</exception>
+    /// <summary>Opens the sockets and creates the devices that the plan needs, without sending anything yet.</summary>
+    /// <param name="plan">The routers to run.</param>
+    /// <param name="memory">The file that saves the original sysctl values; null for none.</param>
+    /// <param name="board">The memory shared with the guard, whose held addresses are taken over; null if there is no
+    /// guard.</param>
+    /// <exception cref="LinkException">An interface is missing or the kernel refused an operation.</exception>
     public VrrpLink(VrrpPlan plan, string? memory, GuardBoard? board = null)
     {
         _plan = plan;
@@ -80,35 +81,35 @@ public sealed class VrrpLink : IDisposable
         _accept.Set();
     }
 
-    /// <summary>Packets of protocol 112 that were for none of the routers, such as CARP's.</summary>
+    /// <summary>The number of IP protocol 112 packets that matched no router, such as CARP packets.</summary>
     public long Strangers => _ports.Sum(port => port.Strangers);
 
-    /// <summary>A guard keeps addresses for us: there is no time to lose.</summary>
+    /// <summary>True if the guard is holding addresses for this process, so startup must be fast.</summary>
     public bool IsAwaited => Enumerable.Range(0, _routers.Length).Any(IsKept);
 
-    /// <summary>Settings of the kernel that could not be set.</summary>
+    /// <summary>A message for each sysctl that could not be set.</summary>
     public IReadOnlyList<string> Problems { get; private set; } = [];
 
-    /// <summary>How late the host wakes us.</summary>
+    /// <summary>How late the advertisement thread wakes up for its deadlines.</summary>
     public LatenessMeter Lateness => _loop.Lateness;
 
-    /// <summary>Why there is no real-time priority; empty when there is.</summary>
+    /// <summary>Why the advertisement thread has no real-time priority; empty if it has.</summary>
     public string PriorityProblem => _loop.PriorityProblem;
 
-    /// <summary>Events that were lost since nobody took them.</summary>
+    /// <summary>The number of events dropped because a queue was full.</summary>
     public long LostEvents => _loop.Events.Lost + _hand.Events.Lost;
 
-    /// <summary>The real-time path's clock: nanoseconds since the host began.</summary>
+    /// <summary>The clock of the real-time path, in nanoseconds since boot.</summary>
     public static long Now => LinkClock.Now;
 
-    /// <summary>An interface was deleted and made anew (a VLAN, a bond), and has its addresses: all that was opened
-    /// here is for one that is no more, so the process has to begin again.</summary>
+    /// <summary>True if an interface, such as a VLAN or bond, was deleted and recreated and has its addresses again.
+    /// The sockets still refer to the old interface, so the process must restart.</summary>
     public bool IsOutdated => _ports.Any(port =>
         Netlink.IndexOf(port.Device.Name) is var index && index != 0 && index != port.Device.Index)
         && _ports.All(port => LinkDevice.Find(port.Device.Name) is not null)
         && VrrpPlanner.Fits(_plan, InterfaceAddresses.Of);
 
-    /// <summary>Begins: every router starts.</summary>
+    /// <summary>Starts both threads and all routers, taking over any addresses that the guard holds.</summary>
     public void Start()
     {
         var isKept = new bool[_routers.Length];
@@ -131,29 +132,29 @@ public sealed class VrrpLink : IDisposable
         _loop.Start();
     }
 
-    /// <summary>Tells a router that something happened.</summary>
+    /// <summary>Queues an event for a router's state machine. Returns false if the queue is full.</summary>
     public bool Tell(int router, in VirtualRouterEvent what) => _loop.Tell(router, what);
 
-    /// <summary>Waits for events.</summary>
-    /// <param name="limit">At most so long.</param>
+    /// <summary>Waits until an event is available.</summary>
+    /// <param name="limit">The timeout.</param>
     public void Wait(TimeSpan limit) => _ = _told.Wait(limit.Ticks * 100);
 
-    /// <summary>Wakes whoever waits for events.</summary>
+    /// <summary>Wakes the thread that is blocked in <see cref="Wait"/>.</summary>
     public void Wake() => _told.Raise();
 
-    /// <summary>Takes an event; by one thread alone.</summary>
+    /// <summary>Dequeues an event. Only one thread may call this.</summary>
     public bool TryTake(out LinkEvent what) => _loop.Events.TryTake(out what) || _hand.Events.TryTake(out what);
 
-    /// <summary>What a router knows now.</summary>
+    /// <summary>Returns a snapshot of a router's state.</summary>
     public VirtualRouterState StateOf(int router) => _loop.Snapshot(router);
 
-    /// <summary>True while a router's addresses are set.</summary>
+    /// <summary>Returns true while a router's addresses are installed.</summary>
     public bool Holds(int router) => _hand.Holds(router);
 
-    /// <summary>What it counted.</summary>
+    /// <summary>Returns a router's statistics.</summary>
     public RouterCounters CountersOf(int router) => _routers[router].Counters;
 
-    /// <summary>Looks whether the addresses that adverts come from are still the same, and tells.</summary>
+    /// <summary>Rereads each router's source address and notifies the router if it has changed.</summary>
     public void LookAtAddresses()
     {
         for (var index = 0; index < _routers.Length; index++)
@@ -169,11 +170,12 @@ public sealed class VrrpLink : IDisposable
         }
     }
 
-    /// <summary>Sets again what others have changed in /proc/sys.</summary>
-    /// <returns>What was changed.</returns>
+    /// <summary>Reapplies sysctls that another program has changed.</summary>
+    /// <returns>A message for each such setting.</returns>
     public IReadOnlyList<string> Verify() => _kernel.Verify();
 
-    /// <summary>Every router gives its addresses to whoever takes them, before the end.</summary>
+    /// <summary>Before shutdown, starts a planned handover of every active "free" router and waits until it completes
+    /// or times out.</summary>
     public void Leave()
     {
         var limit = LinkClock.Now;
@@ -195,10 +197,11 @@ public sealed class VrrpLink : IDisposable
         }
     }
 
-    /// <summary>Every router ends: whatever is active resigns, its addresses gone before.</summary>
+    /// <summary>Stops all routers. Each active router removes its addresses and then resigns.</summary>
     public void End() => _loop.End();
 
-    /// <summary>Ends: resigns, takes addresses and devices away, puts the kernel's settings back.</summary>
+    /// <summary>Stops all routers, removes their addresses, devices and nftables rules, and restores the
+    /// sysctls.</summary>
     public void Dispose()
     {
         _loop.End();
@@ -227,7 +230,7 @@ public sealed class VrrpLink : IDisposable
         _told.Dispose();
     }
 
-    // Every interface that is spoken on, or that has an address, gets a socket.
+    // Opens a socket on every interface that carries advertisements or a virtual IP.
     private void OpenPorts()
     {
         var spoken = _plan.Routers.Select(router => router.Settings.Interface);

@@ -8,18 +8,18 @@ using Ha.Vrrp.Config;
 
 namespace Ha.Vrrp.Notify;
 
-/// <summary>A mail about a change of role: SMTP without extensions, to a relay on the same host or network. Source: RFC
-/// 5321.</summary>
+/// <summary>Sends an email about a role change over plain SMTP, without extensions, to a relay on the same host or
+/// network. Source: RFC 5321.</summary>
 internal static class MailAlert
 {
     private const int Port = 25;
 
-    // RFC 5321, 4.5.3.1.5, has 512 octets for a line of a reply; some servers say more.
+    // RFC 5321, section 4.5.3.1.5, limits a reply line to 512 bytes, but some servers exceed that.
     private const int MostLetters = 4096;
     private const int MostLines = 100;
 
-    /// <summary>Sends it.</summary>
-    /// <exception cref="IOException">The server refused it, or makes no sense.</exception>
+    /// <summary>Sends the email.</summary>
+    /// <exception cref="IOException">The server rejected the email or sent an invalid reply.</exception>
     public static async Task Send(VrrpAlerts alerts, string host, RoleChange change, CancellationToken limit)
     {
         var parts = alerts.SmtpServer.Split(':');
@@ -35,7 +35,7 @@ internal static class MailAlert
         }
     }
 
-    // Each is what one answer is waited for.
+    // Returns the SMTP commands. Each element gets exactly one reply.
     private static IEnumerable<string> Lines(VrrpAlerts alerts, string host, RoleChange change)
     {
         var from = PlainText.Line(alerts.SmtpFrom);

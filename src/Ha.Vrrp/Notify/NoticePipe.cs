@@ -4,13 +4,13 @@ using Ha.Resources.Linux.Processes;
 
 namespace Ha.Vrrp.Notify;
 
-/// <summary>A named pipe that somebody may read, or nobody.</summary>
+/// <summary>Writes to a named pipe (FIFO) that may have no reader.</summary>
 internal static unsafe class NoticePipe
 {
     private const int WriteOnly = 1;
 
-    /// <summary>Writes a line, without waiting for a reader or for room.</summary>
-    /// <returns>Empty, or why not.</returns>
+    /// <summary>Writes a line without blocking for a reader or for buffer space.</summary>
+    /// <returns>An error message, or empty on success.</returns>
     public static string TryWrite(string path, string line)
     {
         var pipe = NativeProcess.Open(path, WriteOnly | NativeProcess.NonBlocking | NativeProcess.CloseOnExec);

@@ -7,15 +7,15 @@ using Ha.Vrrp.Config;
 
 namespace Ha.Vrrp.Notify;
 
-/// <summary>Tells a pipe, a webhook and a mail server of changes of role, each in their order and each by itself: one
-/// that hangs, or says more than anybody asked, delays itself alone, and only for a while.</summary>
+/// <summary>Delivers role changes to a named pipe, a webhook and a mail server. Each recipient has its own ordered
+/// queue and a timeout, so a recipient that hangs or sends endless replies does not delay the others.</summary>
 internal sealed class RoleAlerts : IAsyncDisposable
 {
-    // What waits beyond this is lost, and said to be.
+    // The queue size per recipient. Further alerts are dropped and logged.
     private const int MostWaiting = 256;
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
-    // Who ends does not wait for all that a silent server has missed.
+    // Limits how long shutdown waits for the backlog of an unresponsive recipient.
     private static readonly TimeSpan s_farewell = TimeSpan.FromSeconds(12);
 
     private readonly VrrpAlerts _alerts;
@@ -26,11 +26,11 @@ internal sealed class RoleAlerts : IAsyncDisposable
     private readonly List<(string Name, Channel<RoleChange> Waiting, Task Running)> _ways = [];
     private readonly HttpClient _web = new() { Timeout = Timeout.InfiniteTimeSpan };
 
-    /// <summary>Begins.</summary>
-    /// <param name="alerts">Whom to tell.</param>
+    /// <summary>Starts a delivery task for each configured recipient.</summary>
+    /// <param name="alerts">The recipients.</param>
     /// <param name="host">This host's name.</param>
-    /// <param name="log">What should be read.</param>
-    /// <param name="timeout">How long one alert may take; null for the usual.</param>
+    /// <param name="log">Writes a log message.</param>
+    /// <param name="timeout">The time limit of one delivery; null for 10 seconds.</param>
     public RoleAlerts(VrrpAlerts alerts, string host, Action<string> log, TimeSpan? timeout = null)
     {
         (_alerts, _host, _log, _timeout) = (alerts, host, log, timeout ?? s_timeout);
@@ -39,7 +39,7 @@ internal sealed class RoleAlerts : IAsyncDisposable
         Add("mail", alerts.SmtpServer, (change, limit) => MailAlert.Send(_alerts, _host, change, limit));
     }
 
-    /// <summary>Tells of a change; never waits.</summary>
+    /// <summary>Queues a role change for all recipients without blocking.</summary>
     public void Tell(RoleChange change)
     {
         foreach (var way in _ways.Where(way => !way.Waiting.Writer.TryWrite(change)))
@@ -48,7 +48,7 @@ internal sealed class RoleAlerts : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until all was told, or could not be in time.</summary>
+    /// <summary>Waits until all queued alerts have been delivered or have timed out.</summary>
     public async ValueTask DisposeAsync()
     {
         _end.CancelAfter(s_farewell);
@@ -90,7 +90,7 @@ internal sealed class RoleAlerts : IAsyncDisposable
         }
     }
 
-    // A pipe that nobody reads takes nothing, and holds nobody up.
+    // If the pipe has no reader, the alert is dropped instead of blocking.
     private Task Write(RoleChange change, CancellationToken limit)
     {
         if (NoticePipe.TryWrite(_alerts.Fifo, change + "\n") is { Length: > 0 } error)
@@ -122,10 +122,10 @@ internal sealed class RoleAlerts : IAsyncDisposable
         content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
         using var request = new HttpRequestMessage(HttpMethod.Post, _alerts.Webhook) { Content = content };
 
-        // A small receiver ends the connection after each answer without a word.
+        // Do not reuse the connection: simple HTTP servers close it after each response without announcing that.
         request.Headers.ConnectionClose = true;
 
-        // What the answer holds is nobody's business: it is not read, whatever its length.
+        // Read only the headers, so that an arbitrarily large response body does no harm.
         using var answer = await _web.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit)
             .ConfigureAwait(false);
         if (!answer.IsSuccessStatusCode)

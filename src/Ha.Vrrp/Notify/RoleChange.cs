@@ -4,17 +4,17 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Notify;
 
-/// <summary>A change of role, as programs and people are told of it.</summary>
-/// <param name="Router">Id of the router, with its family where it has two.</param>
-/// <param name="From">Role before.</param>
-/// <param name="To">Role now.</param>
-/// <param name="Cause">Why.</param>
-/// <param name="Priority">Our priority now.</param>
-/// <param name="At">When, by the time of day.</param>
+/// <summary>A role change, as passed to notify scripts and alert recipients.</summary>
+/// <param name="Router">The router's ID, with a suffix for the IPv6 half of a dual-stack router.</param>
+/// <param name="From">The previous role.</param>
+/// <param name="To">The new role.</param>
+/// <param name="Cause">The reason for the change.</param>
+/// <param name="Priority">The router's current priority.</param>
+/// <param name="At">The wall-clock time of the change.</param>
 public sealed record RoleChange(
     string Router, VirtualRouterRole From, VirtualRouterRole To, RoleCause Cause, int Priority, DateTimeOffset At)
 {
-    /// <summary>A role as a word.</summary>
+    /// <summary>Returns a role's name as shown in output.</summary>
     public static string Word(VirtualRouterRole role) => role switch
     {
         VirtualRouterRole.Active => "active",
@@ -23,7 +23,7 @@ public sealed record RoleChange(
         _ => "stopped",
     };
 
-    /// <summary>A cause as words.</summary>
+    /// <summary>Returns the description of a cause as shown in output.</summary>
     public static string Words(RoleCause cause) => cause switch
     {
         RoleCause.Started => "started",
@@ -49,7 +49,7 @@ public sealed record RoleChange(
         _ => "its sync group",
     };
 
-    /// <summary>One line, as the journal and the pipe have it.</summary>
+    /// <summary>Formats the change as the line that is written to the journal and the named pipe.</summary>
     public override string ToString() => PlainText.Line(string.Create(
         CultureInfo.InvariantCulture,
         $"router \"{Router}\" {Word(From)} {Word(To)} {Priority} \"{Words(Cause)}\""));

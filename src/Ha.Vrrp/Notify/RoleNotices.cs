@@ -7,11 +7,11 @@ using Ha.Vrrp.Track;
 
 namespace Ha.Vrrp.Notify;
 
-/// <summary>Tells programs and people of changes of role, in their order: for one router the next call begins when the
-/// one before has ended, or its time is over.</summary>
+/// <summary>Runs notify scripts and sends alerts on role changes. A router's scripts run in order: each starts after
+/// the previous one has exited or timed out.</summary>
 public sealed class RoleNotices : IAsyncDisposable
 {
-    // What waits beyond this is lost, and said to be.
+    // The queue size per router. Further notifications are dropped and logged.
     private const int MostWaiting = 256;
 
     private readonly VrrpPlan _plan;
@@ -20,10 +20,10 @@ public sealed class RoleNotices : IAsyncDisposable
     private readonly RoleAlerts _alerts;
     private readonly List<Task> _running = [];
 
-    /// <summary>Begins.</summary>
-    /// <param name="plan">The plan.</param>
+    /// <summary>Starts the background tasks.</summary>
+    /// <param name="plan">The routers and their recipients.</param>
     /// <param name="host">This host's name.</param>
-    /// <param name="log">What should be read.</param>
+    /// <param name="log">Writes a log message.</param>
     public RoleNotices(VrrpPlan plan, string host, Action<string> log)
     {
         (_plan, _log) = (plan, log);
@@ -38,7 +38,7 @@ public sealed class RoleNotices : IAsyncDisposable
         }
     }
 
-    /// <summary>Tells of a change; never waits.</summary>
+    /// <summary>Queues a role change for the router's scripts and the alert recipients without blocking.</summary>
     public void Tell(int router, RoleChange change)
     {
         if (IsTold(_plan.Routers[router].Source) && !_programs[router].Writer.TryWrite(change))
@@ -49,7 +49,7 @@ public sealed class RoleNotices : IAsyncDisposable
         _alerts.Tell(change);
     }
 
-    /// <summary>Waits until all was told.</summary>
+    /// <summary>Waits until all queued scripts and alerts have finished.</summary>
     public async ValueTask DisposeAsync()
     {
         foreach (var channel in _programs)
@@ -77,7 +77,7 @@ public sealed class RoleNotices : IAsyncDisposable
 
     private static bool IsTold(VrrpRouter router) => !router.Notify.IsEmpty || router.NotifyOf.Count > 0;
 
-    // The one of the role first, then the one that is told of every role.
+    // The script for the specific role runs first, then the general notify script.
     private static IEnumerable<IReadOnlyList<string>> CommandsOf(VrrpRouter router, RoleChange change)
     {
         var role = RoleChange.Word(change.To);

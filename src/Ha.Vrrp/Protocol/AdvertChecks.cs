@@ -3,21 +3,22 @@ using Ha.Resources.Agents.Vip;
 
 namespace Ha.Vrrp.Protocol;
 
-/// <summary>What a receiver checks before its machine hears of an advert. Sources: RFC 9568, section 7.1, with its
-/// errata 8299 (a count of 0), 8300 (first address) and 8301 (an interval of 0); RFC 3768, section 7.1. The length
-/// comes before everything: CARP, which shares the protocol number, looks like a resignation up to there.</summary>
+/// <summary>Validates a received VRRP advertisement before it reaches the state machine.</summary>
+/// <remarks>Sources: RFC 9568, section 7.1, with errata 8299 (address count 0), 8300 (first address) and 8301 (interval
+/// 0); RFC 3768, section 7.1. The length is checked first, because CARP uses the same IP protocol number and would
+/// otherwise look like a priority 0 advertisement.</remarks>
 public static class AdvertChecks
 {
     private const byte FullTtl = 255;
 
-    /// <summary>Judges the payload of one IP packet, for the routers of the interface that it came in by. Allocates
-    /// nothing.</summary>
-    /// <param name="routers">The routers of the interface.</param>
-    /// <param name="own">Our addresses on it, IPv4 and IPv6, as far as there are any.</param>
-    /// <param name="payload">What the IP packet carries.</param>
-    /// <param name="carrier">The IP packet.</param>
-    /// <param name="policy">Whose rules are used.</param>
-    /// <param name="advert">The advert; nothing when it is none by its form.</param>
+    /// <summary>Validates the payload of one IP packet against the virtual routers on the receiving interface. Does not
+    /// allocate.</summary>
+    /// <param name="routers">The virtual routers on the interface.</param>
+    /// <param name="own">This host's IPv4 and IPv6 source addresses on the interface, if any.</param>
+    /// <param name="payload">The IP payload.</param>
+    /// <param name="carrier">The packet's source, destination and TTL.</param>
+    /// <param name="policy">Which RFC's rules to apply.</param>
+    /// <param name="advert">The decoded advertisement; the default value if the payload is malformed.</param>
     public static VrrpVerdict Judge(
         ReadOnlySpan<VirtualRouterSettings> routers, ReadOnlySpan<VrrpAddress> own, ReadOnlySpan<byte> payload,
         in VrrpCarrier carrier, VrrpPolicy policy, out VrrpAdvert advert)
@@ -49,7 +50,7 @@ public static class AdvertChecks
                 : advert.TrailingBytes > 0 ? remarks | VrrpRemarks.Trailing : remarks);
     }
 
-    /// <summary>The discard that stands for a form that is wrong.</summary>
+    /// <summary>Maps a decoding error to its discard reason.</summary>
     public static VrrpDiscard DiscardOf(VrrpDecodeError error) => error switch
     {
         VrrpDecodeError.None => VrrpDiscard.None,
@@ -58,7 +59,8 @@ public static class AdvertChecks
         _ => VrrpDiscard.Length,
     };
 
-    /// <summary>What the mode of a router makes of a trailer.</summary>
+    /// <summary>Returns the discard reason, if any, for a result of the HMAC trailer check under the given
+    /// mode.</summary>
     public static VrrpDiscard JudgeTrailer(VrrpTrailerMode mode, VrrpTrailerError error) => (mode, error) switch
     {
         (VrrpTrailerMode.Off, _) or (_, VrrpTrailerError.None) => VrrpDiscard.None,
@@ -110,7 +112,7 @@ public static class AdvertChecks
             _ => VrrpDiscard.None,
         };
 
-        // An empty list and an interval of nothing say nothing that could differ.
+        // An empty address list or a zero interval is not reported as a mismatch.
         if (discard == VrrpDiscard.None && advert.Count > 0 && !HasSameAddresses(router, payload, advert))
         {
             remarks |= VrrpRemarks.Addresses;
@@ -143,7 +145,8 @@ public static class AdvertChecks
         };
     }
 
-    // Who sent it, and to whom: a group's member listens to the group, and to the peers that it was told of.
+    // Checks source and destination. A multicast router accepts multicast, and unicast from its configured peers. A
+    // unicast router accepts only unicast from its peers.
     private static VrrpDiscard JudgeWay(
         VirtualRouterSettings router, ReadOnlySpan<VrrpAddress> own, in VrrpCarrier carrier)
     {
@@ -186,7 +189,7 @@ public static class AdvertChecks
     private static bool HasSameInterval(VirtualRouterSettings router, in VrrpAdvert advert) =>
         advert.IntervalCs * VirtualRouterTimes.CentisecondNs == router.IntervalNs;
 
-    // The same set; the order is a matter of taste.
+    // Compares the addresses as sets, ignoring their order.
     private static bool HasSameAddresses(
         VirtualRouterSettings router, ReadOnlySpan<byte> payload, in VrrpAdvert advert)
     {

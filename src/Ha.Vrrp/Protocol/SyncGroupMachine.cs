@@ -1,19 +1,19 @@
 namespace Ha.Vrrp.Protocol;
 
-/// <summary>Several virtual routers that are active on the same node, as one decision: whatever one of them becomes,
-/// all become in the same step. A router without a group is a group of one.</summary>
+/// <summary>The state machine of a sync group: virtual routers that must be active on the same node. When one changes
+/// its role, all change in the same step. A router without a sync group is treated as a group of one.</summary>
 public static class SyncGroupMachine
 {
-    // Each round gives every router at most one event; a fault, a demotion and a promotion are the longest chain.
+    // Each round gives every router at most one event. The longest chain is a fault, a demotion and a promotion.
     private const int MaxRounds = 4;
 
-    /// <summary>One event of one router, and what follows for the others.</summary>
+    /// <summary>Applies an event to one router and propagates the consequences to the rest of its group.</summary>
     /// <param name="routers">The routers of the group.</param>
-    /// <param name="states">Their states, changed in place.</param>
-    /// <param name="index">To which one it happened.</param>
-    /// <param name="happened">What happened.</param>
-    /// <param name="nowNs">The monotonic clock, in nanoseconds.</param>
-    /// <param name="effects">Room for <see cref="MaxEffects"/>.</param>
+    /// <param name="states">Their states, updated in place.</param>
+    /// <param name="index">The index of the router that receives the event.</param>
+    /// <param name="happened">The event.</param>
+    /// <param name="nowNs">The monotonic time in nanoseconds.</param>
+    /// <param name="effects">Receives the effects; must have room for <see cref="MaxEffects"/>.</param>
     public static void Step(
         ReadOnlySpan<VirtualRouterSettings> routers, Span<VirtualRouterState> states, int index,
         in VirtualRouterEvent happened, long nowNs, ref EffectBuffer effects)
@@ -37,10 +37,10 @@ public static class SyncGroupMachine
         }
     }
 
-    /// <summary>Most effects of one step of a group.</summary>
+    /// <summary>Returns the maximum number of effects of one step of a group with this many routers.</summary>
     public static int MaxEffects(int routers) => routers * VirtualRouterMachine.MaxEffects * 2;
 
-    /// <summary>The earliest deadline of the group.</summary>
+    /// <summary>Returns the earliest deadline of any router in the group.</summary>
     public static long NextDeadline(ReadOnlySpan<VirtualRouterState> states)
     {
         var next = VirtualRouterTimes.Never;
@@ -97,7 +97,7 @@ public static class SyncGroupMachine
         return isChanged;
     }
 
-    // The router to which it happened is not active any more, or another one just gave up: none of them is.
+    // If the router that received the event is not active but others in the group are, demotes them all.
     private static bool SpreadDemotion(
         ReadOnlySpan<VirtualRouterSettings> routers, Span<VirtualRouterState> states, int index, RoleCause cause,
         long nowNs, ref EffectBuffer effects)
@@ -118,7 +118,8 @@ public static class SyncGroupMachine
         return true;
     }
 
-    // All or none: every one of them is active, or has nobody to wait for and may be. An order takes them all along.
+    // Promotes all routers or none. Normally each must be ready to take over. If one is already active, because it was
+    // ordered to take over, the others only need to be eligible.
     private static bool Promote(
         ReadOnlySpan<VirtualRouterSettings> routers, Span<VirtualRouterState> states, long nowNs,
         ref EffectBuffer effects)
@@ -152,7 +153,7 @@ public static class SyncGroupMachine
         return isChanged;
     }
 
-    // One of them cannot follow: then none of them stays.
+    // Demotes the whole group, because one of its routers cannot become active.
     private static bool Withdraw(
         ReadOnlySpan<VirtualRouterSettings> routers, Span<VirtualRouterState> states, long nowNs,
         ref EffectBuffer effects)

@@ -1,14 +1,15 @@
 namespace Ha.Vrrp.Protocol;
 
-/// <summary>What the machine asks for, effect by effect.</summary>
+/// <summary>Helpers of the virtual router state machine that emit effects and update the state to match.</summary>
 internal static class VirtualRouterActions
 {
-    // A takeover may be announced anew so often at most, whatever strangers send.
+    // Restart the gratuitous ARP sequence at most this often, regardless of what other hosts send.
     private const long AnnounceAgainNs = 1_000_000_000;
 
     private const int OtherChecksumEvery = 10;
 
-    /// <summary>The addresses go; then, if wanted, everybody is told.</summary>
+    /// <summary>Removes the addresses unless they are to be kept, and then sends the given number of priority 0
+    /// advertisements.</summary>
     internal static void LetGo(
         VirtualRouterSettings settings, in VirtualRouterState state, bool isKept, int copies, ref EffectBuffer effects)
     {
@@ -25,7 +26,7 @@ internal static class VirtualRouterActions
         }
     }
 
-    /// <summary>Sends one advert, as often as it takes.</summary>
+    /// <summary>Emits an effect that sends the given number of copies of one advertisement.</summary>
     internal static void SendAdvert(
         VirtualRouterSettings settings, in VirtualRouterState state, byte priority, int copies,
         ref EffectBuffer effects, ulong releasedEpoch = 0, bool awaitsHand = false) => effects.Add(
@@ -46,9 +47,10 @@ internal static class VirtualRouterActions
             ReleasedEpoch = releasedEpoch,
         });
 
-    /// <summary>Sends the advert that is due. While nobody was heard, each tenth has the other checksum: a keepalived
-    /// that is active takes none with ours, and sends none while it hears such ones, so after a cut both would stay
-    /// active.</summary>
+    /// <summary>Sends the periodic advertisement. Until a peer has been received, a router of class "free" uses the
+    /// pseudo-header checksum in every tenth one. An active keepalived rejects advertisements with the RFC 9568
+    /// checksum and stops sending its own while it receives them, so both routers would otherwise stay active after a
+    /// partition heals.</summary>
     internal static VirtualRouterState SendDueAdvert(
         VirtualRouterSettings settings, in VirtualRouterState state, ref EffectBuffer effects)
     {
@@ -60,8 +62,8 @@ internal static class VirtualRouterActions
         return next;
     }
 
-    /// <summary>A planned move of what may be on two hosts for a moment: everybody is told first, and the addresses go
-    /// when somebody else has them, so that clients are answered all the time.</summary>
+    /// <summary>Begins a planned handover of addresses that may briefly be on two hosts. Sends priority 0 first and
+    /// keeps the addresses until a successor advertises, so that clients see no gap.</summary>
     internal static VirtualRouterState Leave(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs, ref EffectBuffer effects)
     {
@@ -76,7 +78,8 @@ internal static class VirtualRouterActions
         };
     }
 
-    /// <summary>Whoever is asked to take over while it leaves stays.</summary>
+    /// <summary>Cancels a handover in progress and resumes advertising, because the router was ordered to take
+    /// over.</summary>
     internal static VirtualRouterState Stay(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs, ref EffectBuffer effects)
     {
@@ -90,7 +93,8 @@ internal static class VirtualRouterActions
         };
     }
 
-    /// <summary>Addresses that were held for a new process go, when it cannot be active.</summary>
+    /// <summary>Removes the addresses that the guard kept across a process restart, when the restarted router cannot
+    /// become active.</summary>
     internal static void LetGoOfKept(
         VirtualRouterSettings settings, in VirtualRouterState state, RoleCause cause, ref EffectBuffer effects)
     {
@@ -100,7 +104,7 @@ internal static class VirtualRouterActions
         }
     }
 
-    /// <summary>Begins the announcements anew, if they were not just begun.</summary>
+    /// <summary>Restarts the gratuitous ARP sequence, unless it started less than a second ago.</summary>
     internal static VirtualRouterState AnnounceAgain(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs, ref EffectBuffer effects)
     {
@@ -118,7 +122,7 @@ internal static class VirtualRouterActions
         };
     }
 
-    /// <summary>The role, told when it is another one.</summary>
+    /// <summary>Sets the role, and emits a role change effect if it differs from the current one.</summary>
     internal static VirtualRouterState Become(
         in VirtualRouterState state, VirtualRouterRole role, RoleCause cause, ref EffectBuffer effects)
     {
@@ -136,11 +140,11 @@ internal static class VirtualRouterActions
         return state with { Role = role };
     }
 
-    /// <summary>Something that should be known.</summary>
+    /// <summary>Emits a diagnostic note.</summary>
     internal static void Tell(VirtualRouterNote note, ref EffectBuffer effects) =>
         effects.Add(new VirtualRouterEffect { Kind = VirtualRouterEffectKind.Note, Note = note });
 
-    /// <summary>No timer of a role runs, and nothing is remembered of whom it heard.</summary>
+    /// <summary>Stops the role's timers and clears what was recorded about the active router.</summary>
     internal static VirtualRouterState Idle(in VirtualRouterState state) => state with
     {
         DownAt = VirtualRouterTimes.Never,

@@ -1,112 +1,118 @@
 namespace Ha.Vrrp.Protocol;
 
-/// <summary>What the hand does for a virtual router.</summary>
+/// <summary>The actions that the virtual router state machine asks its caller to perform.</summary>
 public enum VirtualRouterEffectKind
 {
-    /// <summary>Send an advert: Priority, IntervalCs, Copies (a millisecond apart), and the checksum form.</summary>
+    /// <summary>Send an advertisement with the given Priority, IntervalCs and checksum form. Copies are sent one
+    /// millisecond apart.</summary>
     SendAdvert,
 
-    /// <summary>Announce every address once: gratuitous ARP as a reply that nobody answers, or an unsolicited neighbour
+    /// <summary>Announce each address once, with a gratuitous ARP reply or an unsolicited neighbor
     /// advertisement.</summary>
     Announce,
 
-    /// <summary>Set the addresses, each leased.</summary>
+    /// <summary>Add the addresses, each with a limited lifetime (lease).</summary>
     InstallAddresses,
 
-    /// <summary>Take the addresses away.</summary>
+    /// <summary>Remove the addresses.</summary>
     RemoveAddresses,
 
-    /// <summary>The role changed: From, To, Cause.</summary>
+    /// <summary>Report a role change, described by From, To and Cause.</summary>
     Became,
 
-    /// <summary>Something that somebody should know: Note.</summary>
+    /// <summary>Report the diagnostic in Note.</summary>
     Note,
 }
 
-/// <summary>Things that change no role.</summary>
+/// <summary>Diagnostics from the state machine that do not change the role.</summary>
 public enum VirtualRouterNote
 {
-    /// <summary>Nothing.</summary>
+    /// <summary>No diagnostic.</summary>
     None,
 
-    /// <summary>A lower router thinks that it is active too.</summary>
+    /// <summary>A router with a lower priority is also active.</summary>
     LowerActive,
 
-    /// <summary>Another one sends with priority 255.</summary>
+    /// <summary>Another router also advertises priority 255.</summary>
     SecondOwner,
 
-    /// <summary>Another one sends from our own address.</summary>
+    /// <summary>Another router advertises from this host's source address.</summary>
     DuplicateAddress,
 
-    /// <summary>Somebody is active while we hold the grant.</summary>
+    /// <summary>Another router is active while this one holds the grant.</summary>
     ActiveBesideGrant,
 
-    /// <summary>The active router is silent, and we may not take over: fencing can begin.</summary>
+    /// <summary>The active router is silent, but this router is not allowed to take over. Fencing may be
+    /// needed.</summary>
     SilentWithoutLeave,
 
-    /// <summary>A grant of an older epoch came.</summary>
+    /// <summary>A stale grant was received and ignored.</summary>
     OldGrant,
 
-    /// <summary>The priority is another one.</summary>
+    /// <summary>The effective priority changed.</summary>
     PriorityChanged,
 
-    /// <summary>The active router's interval differs from ours.</summary>
+    /// <summary>The active router's advertisement interval differs from the configured one.</summary>
     IntervalDiffers,
 }
 
-/// <summary>One thing to do: a value without allocation.</summary>
+/// <summary>One action requested by the virtual router state machine. It is a struct so that the real-time path does
+/// not allocate.</summary>
 public readonly record struct VirtualRouterEffect
 {
-    /// <summary>What.</summary>
+    /// <summary>The kind of action, which determines the properties that apply.</summary>
     public required VirtualRouterEffectKind Kind { get; init; }
 
-    /// <summary>For which router of the group: its index.</summary>
+    /// <summary>The index of the router within its sync group.</summary>
     public int Router { get; init; }
 
-    /// <summary>Priority of the advert.</summary>
+    /// <summary>The priority to advertise.</summary>
     public byte Priority { get; init; }
 
-    /// <summary>Interval of the advert in centiseconds.</summary>
+    /// <summary>The interval to advertise, in centiseconds.</summary>
     public int IntervalCs { get; init; }
 
-    /// <summary>How often it is sent: a resignation must not get lost.</summary>
+    /// <summary>The number of copies to send. A priority 0 advertisement is repeated so that it survives packet
+    /// loss.</summary>
     public int Copies { get; init; }
 
-    /// <summary>The checksum of version 3 over IPv4 has the pseudo-header.</summary>
+    /// <summary>True if the VRRPv3 IPv4 checksum must include the pseudo-header.</summary>
     public bool WithPseudoHeader { get; init; }
 
-    /// <summary>The addresses are set, or gone, before it is sent, if that takes no longer than a moment.</summary>
+    /// <summary>True if sending must wait briefly until the pending address additions or removals have
+    /// completed.</summary>
     public bool AwaitsHand { get; init; }
 
-    /// <summary>The resignation of this epoch: the addresses are gone already. 0 for none.</summary>
+    /// <summary>The grant that this priority 0 advertisement releases, with the addresses already removed; 0 for
+    /// none.</summary>
     public ulong ReleasedEpoch { get; init; }
 
-    /// <summary>Role before.</summary>
+    /// <summary>The previous role.</summary>
     public VirtualRouterRole From { get; init; }
 
-    /// <summary>Role now.</summary>
+    /// <summary>The new role.</summary>
     public VirtualRouterRole To { get; init; }
 
-    /// <summary>Why.</summary>
+    /// <summary>The reason for the role change.</summary>
     public RoleCause Cause { get; init; }
 
-    /// <summary>What should be known.</summary>
+    /// <summary>The diagnostic to report.</summary>
     public VirtualRouterNote Note { get; init; }
 }
 
-/// <summary>Where effects go: the caller's buffer, filled from its beginning. They are carried out in order.</summary>
-/// <param name="buffer">Room for at least <see cref="VirtualRouterMachine.MaxEffects"/> for each router.</param>
+/// <summary>Collects effects in a buffer that the caller provides. The caller must perform them in order.</summary>
+/// <param name="buffer">Must have room for <see cref="VirtualRouterMachine.MaxEffects"/> per router.</param>
 public ref struct EffectBuffer(Span<VirtualRouterEffect> buffer)
 {
     private readonly Span<VirtualRouterEffect> _buffer = buffer;
 
-    /// <summary>How many there are.</summary>
+    /// <summary>The number of effects collected.</summary>
     public int Count { get; private set; }
 
-    /// <summary>For which router of a group they are.</summary>
+    /// <summary>The router index that is stamped on each effect added.</summary>
     public int Router { get; set; }
 
-    /// <summary>What there is to do.</summary>
+    /// <summary>The effects collected so far.</summary>
     public readonly ReadOnlySpan<VirtualRouterEffect> Effects => _buffer[..Count];
 
     internal void Add(in VirtualRouterEffect effect)

@@ -2,11 +2,12 @@ namespace Ha.Vrrp.Protocol;
 
 using static VirtualRouterActions;
 
-/// <summary>What an advert does to a router that listens, and to one that is active. Source: RFC 9568, sections 6.4.2
-/// and 6.4.3; RFC 3768 where the version is 2.</summary>
+/// <summary>The VRRP election: how a backup or an active router handles a received advertisement.</summary>
+/// <remarks>Sources: RFC 9568, sections 6.4.2 and 6.4.3, and RFC 3768 for version 2. Rule numbers such as S05 refer to
+/// tests/Ha.Tests/Vrrp/conformance.md.</remarks>
 internal static class VirtualRouterElection
 {
-    /// <summary>S05 to S07.</summary>
+    /// <summary>Handles an advertisement in the Backup role (rules S05 to S07).</summary>
     internal static VirtualRouterState InBackup(
         VirtualRouterSettings settings, in VirtualRouterState state, in VirtualRouterEvent received, long nowNs,
         ref EffectBuffer effects)
@@ -27,7 +28,7 @@ internal static class VirtualRouterElection
         var waiting = isLower && mayPreempt ? BeginDelay(settings, state, nowNs) : state;
         if (isLower && mayPreempt && nowNs >= waiting.PreemptAt)
         {
-            // S07: as if not heard, so that the timer runs out.
+            // Preemption (rule S07): ignore the lower-priority advertisement, so that the down timer expires.
             return waiting with { IsLowerHeard = true };
         }
 
@@ -52,7 +53,7 @@ internal static class VirtualRouterElection
         };
     }
 
-    /// <summary>S12 to S15, S20.</summary>
+    /// <summary>Handles an advertisement in the Active role (rules S12 to S15 and S20).</summary>
     internal static VirtualRouterState InActive(
         VirtualRouterSettings settings, in VirtualRouterState state, in VirtualRouterEvent received, long nowNs,
         ref EffectBuffer effects)
@@ -83,7 +84,7 @@ internal static class VirtualRouterElection
 
         if (settings.Class == VipClass.Fenced)
         {
-            // The grant is the truth, and the LAN is not: nobody else may be active.
+            // For a fenced router the grant decides, not the election, so stay active even if outranked.
             Tell(VirtualRouterNote.ActiveBesideGrant, ref effects);
             return order < 0 ? Answer(settings, state, own, nowNs, ref effects) : state;
         }
@@ -93,7 +94,8 @@ internal static class VirtualRouterElection
             : HearLower(settings, state, own, nowNs, ref effects);
     }
 
-    // S13: no resignation, since a better one is active already; or whoever was waited for.
+    // Becomes backup because a higher-priority router or the awaited successor is active (rule S13). No priority 0
+    // advertisement is needed.
     private static VirtualRouterState Step(
         VirtualRouterSettings settings, in VirtualRouterState state, in VirtualRouterEvent received, byte own,
         RoleCause cause, ref EffectBuffer effects)
@@ -110,7 +112,8 @@ internal static class VirtualRouterElection
         return Become(backup, VirtualRouterRole.Backup, cause, ref effects);
     }
 
-    // S14: it learns of us at once, and clients that believed it learn again.
+    // A lower-priority router is also active (rule S14). Advertise immediately so that it steps down, and announce
+    // again to correct the clients' ARP caches.
     private static VirtualRouterState HearLower(
         VirtualRouterSettings settings, in VirtualRouterState state, byte own, long nowNs, ref EffectBuffer effects)
     {
@@ -126,7 +129,7 @@ internal static class VirtualRouterElection
         return state with { AdvertAt = nowNs + VirtualRouterTimes.IntervalNs(settings, state.FloorNs) };
     }
 
-    // S05. Copies of one resignation count once.
+    // The active router sent priority 0, so shorten the down timer (rule S05). Repeated copies count only once.
     private static VirtualRouterState HearResign(
         VirtualRouterSettings settings, in VirtualRouterState state, in VirtualRouterEvent received, byte priority)
     {
@@ -144,8 +147,8 @@ internal static class VirtualRouterElection
         };
     }
 
-    // How long others may be before us when the active one goes or is silent: candidates that know their rank do not
-    // wait for a skew, and one before them that is the active one is no candidate.
+    // Returns how long this backup waits for better candidates. Members that know their rank wait one short step per
+    // candidate ahead of them, not counting the active router. All others wait for the RFC's skew time.
     private static long TurnNs(
         VirtualRouterSettings settings, in VirtualRouterState state, in VirtualRouterEvent received, byte own,
         byte activePriority, long activeIntervalNs) =>

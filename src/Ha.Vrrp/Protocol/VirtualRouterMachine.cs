@@ -3,23 +3,25 @@ namespace Ha.Vrrp.Protocol;
 using static VirtualRouterActions;
 using Kind = VirtualRouterEventKind;
 
-/// <summary>One virtual router: state and event in, state and effects out. No clock, no allocation. Sources: RFC 9568,
-/// section 6.4, and RFC 3768, section 6.4, for the election; the classes bound and fenced are ours.</summary>
+/// <summary>The state machine of one virtual router: a pure function from a state and an event to a new state and
+/// effects. It reads no clock and does not allocate.</summary>
+/// <remarks>The election follows section 6.4 of RFC 9568 and RFC 3768. The classes "bound" and "fenced" are this
+/// project's extensions. Rule numbers such as S08 refer to tests/Ha.Tests/Vrrp/conformance.md.</remarks>
 public static class VirtualRouterMachine
 {
-    /// <summary>Most effects of one step of one router.</summary>
+    /// <summary>The maximum number of effects of one step of one router.</summary>
     public const int MaxEffects = 8;
 
-    /// <summary>A resignation is sent so often.</summary>
+    /// <summary>The number of copies sent of a resignation (an advertisement with priority 0).</summary>
     public const int ResignCopies = 3;
 
-    /// <summary>One step.</summary>
-    /// <param name="settings">What the configuration says.</param>
-    /// <param name="state">What was.</param>
-    /// <param name="happened">What happened.</param>
-    /// <param name="nowNs">The monotonic clock, in nanoseconds.</param>
-    /// <param name="effects">What there is to do, in order.</param>
-    /// <returns>What is.</returns>
+    /// <summary>Applies one event.</summary>
+    /// <param name="settings">The router's configuration.</param>
+    /// <param name="state">The current state.</param>
+    /// <param name="happened">The event.</param>
+    /// <param name="nowNs">The monotonic time in nanoseconds.</param>
+    /// <param name="effects">Receives the actions to perform, in order.</param>
+    /// <returns>The new state.</returns>
     public static VirtualRouterState Step(
         VirtualRouterSettings settings, in VirtualRouterState state, in VirtualRouterEvent happened, long nowNs,
         ref EffectBuffer effects) =>
@@ -27,7 +29,7 @@ public static class VirtualRouterMachine
             ? React(settings, EndGrant(settings, state, nowNs, ref effects), happened, nowNs, ref effects)
             : React(settings, state, happened, nowNs, ref effects);
 
-    // Whatever wakes it up: a grant that is over is over before anything else.
+    // Checked before every event, so that a router never acts on an expired grant.
     private static bool IsGrantOver(VirtualRouterSettings settings, in VirtualRouterState state, long nowNs) =>
         settings.Class == VipClass.Fenced && state.Role == VirtualRouterRole.Active && state.GrantEndsAt <= nowNs;
 
@@ -69,7 +71,8 @@ public static class VirtualRouterMachine
             _ => state,
         };
 
-    /// <summary>May it have the addresses, by its class? The election is another question.</summary>
+    /// <summary>Returns true if the router has no fault and its class allows it to hold the addresses. This does not
+    /// consider the election.</summary>
     public static bool MayBeActive(VirtualRouterSettings settings, in VirtualRouterState state, long nowNs) =>
         !state.IsUnfit && !state.IsGroupFaulted && settings.Class switch
         {
@@ -78,7 +81,8 @@ public static class VirtualRouterMachine
             _ => state.IsBoundActive && state.HasQuorum && HoldsGrant(state, nowNs),
         };
 
-    /// <summary>True while a grant counts, and what it waits for is over.</summary>
+    /// <summary>Returns true if the router has an unexpired grant and is not waiting for an earlier grant to be
+    /// released.</summary>
     public static bool HoldsGrant(in VirtualRouterState state, long nowNs) =>
         state.HasGrant && state.AwaitedRelease == 0 && nowNs < state.GrantEndsAt;
 
@@ -113,8 +117,8 @@ public static class VirtualRouterMachine
                 settings, begun, started.IsKept ? RoleCause.Resumed : RoleCause.Started, nowNs, ref effects);
     }
 
-    // S01 and S02. An owner is active at once; in a sync group only with all of it. Whose addresses were held meanwhile
-    // goes on as if it had not been killed.
+    // Enters the election (rules S01 and S02). The address owner becomes active immediately, as does a restarted router
+    // whose addresses the guard kept. A member of a sync group waits for the whole group.
     private static VirtualRouterState Begin(
         VirtualRouterSettings settings, in VirtualRouterState state, RoleCause cause, long nowNs,
         ref EffectBuffer effects)
@@ -197,7 +201,8 @@ public static class VirtualRouterMachine
         };
     }
 
-    // S11, and what was done to wake up late.
+    // Sends the advertisement and the announcements that are due (rule S11), or steps down if the timer fired much too
+    // late.
     private static VirtualRouterState ExpireActive(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs, ref EffectBuffer effects)
     {
@@ -228,8 +233,8 @@ public static class VirtualRouterMachine
         return next;
     }
 
-    // We slept for more than two intervals: another one may be active. The addresses go first; then we listen for a
-    // skew, as after a resignation, and say nothing meanwhile. A grant that we slept through does not count any more.
+    // The process was stalled for more than two intervals, so another router may be active. Remove the addresses, give
+    // up any grant, and listen for one skew time, as after a resignation. Only a fenced router sends priority 0.
     private static VirtualRouterState DoubtOneself(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs, ref EffectBuffer effects)
     {
@@ -243,7 +248,8 @@ public static class VirtualRouterMachine
         return Become(idle, VirtualRouterRole.Backup, RoleCause.LateWakeUp, ref effects);
     }
 
-    // S08, or the class does not allow it yet.
+    // The down timer expired: become active (rule S08), unless the class does not allow it yet or the sync group must
+    // decide.
     private static VirtualRouterState FindSilence(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs, ref EffectBuffer effects)
     {
@@ -261,11 +267,12 @@ public static class VirtualRouterMachine
     private static RoleCause CauseOfSilence(in VirtualRouterState state) =>
         state.IsResignHeard ? RoleCause.Resign : state.IsLowerHeard ? RoleCause.Preempt : RoleCause.Silence;
 
-    /// <summary>Nobody must be waited for, and its class allows it.</summary>
+    /// <summary>Returns true if the router may be active and has no active peer to wait for. A fenced router needs only
+    /// its grant.</summary>
     internal static bool MayTakeOver(VirtualRouterSettings settings, in VirtualRouterState state, long nowNs) =>
         MayBeActive(settings, state, nowNs) && (state.IsWilling || settings.Class == VipClass.Fenced);
 
-    // Something that was missing is there: whoever was only waiting for it is active at once.
+    // A precondition has become true. A backup that was waiting only for it becomes active immediately.
     private static VirtualRouterState Claim(
         VirtualRouterSettings settings, in VirtualRouterState state, RoleCause cause, long nowNs,
         ref EffectBuffer effects) =>
@@ -274,7 +281,7 @@ public static class VirtualRouterMachine
             ? Promote(settings, state, cause, nowNs, ref effects)
             : state;
 
-    // Something is missing: an active router that may not be so without it gives up, and says so.
+    // A precondition may have become false. An active router that is no longer eligible resigns.
     private static VirtualRouterState Renounce(
         VirtualRouterSettings settings, in VirtualRouterState state, RoleCause cause, long nowNs,
         ref EffectBuffer effects) =>
@@ -311,7 +318,8 @@ public static class VirtualRouterMachine
             : Relinquish(state);
     }
 
-    // What is released is released: whoever has been told so may be active by now.
+    // Drops the grant permanently. The same grant is never accepted again, because another node may have become active
+    // after the release.
     private static VirtualRouterState Relinquish(in VirtualRouterState state) => state with
     {
         HasGrant = false,
@@ -320,8 +328,8 @@ public static class VirtualRouterMachine
         ReleasedEpoch = state.Epoch,
     };
 
-    // A planned move: whoever takes the addresses keeps them. What is free stays until somebody has come; of a fenced
-    // one the addresses are gone before anybody is told.
+    // A planned move; this router will not preempt its successor. A standalone "free" router keeps its addresses until
+    // the successor advertises. Any other router removes them before it sends priority 0.
     private static VirtualRouterState Yield(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs, ref EffectBuffer effects) =>
         state switch
@@ -354,7 +362,8 @@ public static class VirtualRouterMachine
         return idle with { DownAt = nowNs + DownNs(settings, idle) };
     }
 
-    // Another router of the group gave up. A late wake-up is not told to the others on the LAN: they may be active.
+    // Another router in the sync group stepped down. After a stall, step down without the usual resignation, because a
+    // peer may already be active.
     private static VirtualRouterState FollowDown(
         VirtualRouterSettings settings, in VirtualRouterState state, RoleCause cause, long nowNs,
         ref EffectBuffer effects) =>
@@ -380,14 +389,16 @@ public static class VirtualRouterMachine
     private static VirtualRouterState ChangeSettings(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs, ref EffectBuffer effects)
     {
-        // What is learnt of the active router stays; our own interval is asked for each time.
+        // Keep the interval learned from the active router. This router's own interval is always read from the
+        // settings, so only the pending advertisement needs rescheduling.
         var next = state.Role == VirtualRouterRole.Active && !state.IsLeaving
             ? state with { AdvertAt = Math.Min(state.AdvertAt, nowNs + OwnInterval(settings, state)) }
             : state;
         return Renounce(settings, next, RoleCause.GrantEnded, nowNs, ref effects);
     }
 
-    // Another priority means another skew; the time already waited counts.
+    // A new priority changes the skew time. Shift the down timer by the difference, so that the time already waited
+    // still counts.
     private static VirtualRouterState ShiftSkew(
         VirtualRouterSettings settings, in VirtualRouterState before, in VirtualRouterState after) =>
         after.DownAt == VirtualRouterTimes.Never
@@ -410,7 +421,8 @@ public static class VirtualRouterMachine
             : Refit(settings, state with { IsLinkUp = false }, RoleCause.LinkDown, nowNs, ref effects);
     }
 
-    // S19: is it fit, and was it before? A resignation goes out when the link still carries it.
+    // Enters or leaves the Fault role (rule S19). An active router sends priority 0 only if it still has a link and a
+    // source address.
     private static VirtualRouterState Refit(
         VirtualRouterSettings settings, in VirtualRouterState state, RoleCause cause, long nowNs,
         ref EffectBuffer effects)
@@ -448,8 +460,9 @@ public static class VirtualRouterMachine
         };
     }
 
-    // S08: the advert first, so that rivals learn of it, then the addresses, then the announcements. Where the one
-    // before still answers, it must not learn of us, nor a switch, before we can: there the addresses come first.
+    // Becomes active (rule S08): advertise first so that other candidates back off, then add the addresses, then
+    // announce them. In a handover the previous router is still serving, so the addresses come first: it and the
+    // switches must not learn of this router before it can serve traffic.
     private static VirtualRouterState Promote(
         VirtualRouterSettings settings, in VirtualRouterState state, RoleCause cause, long nowNs,
         ref EffectBuffer effects)

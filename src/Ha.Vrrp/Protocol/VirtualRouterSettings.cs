@@ -3,171 +3,180 @@ using Ha.Vrrp.Config.Routes;
 
 namespace Ha.Vrrp.Protocol;
 
-/// <summary>Who may be active without being asked. The rules: docs/virtual-routers.md, "Three classes".</summary>
+/// <summary>The class of a virtual router, which determines when it may become active. See "Three classes" in
+/// docs/virtual-routers.md.</summary>
 public enum VipClass
 {
-    /// <summary>The LAN decides alone: gateways, stateless balancers.</summary>
+    /// <summary>The VRRP election alone decides. For gateways and stateless load balancers.</summary>
     Free,
 
-    /// <summary>The LAN decides among the nodes on which a resource runs that may run twice.</summary>
+    /// <summary>The VRRP election decides among the nodes that run a given resource. For services that may briefly run
+    /// twice.</summary>
     Bound,
 
-    /// <summary>Only with a grant, and never on silence alone: data that must not be written twice.</summary>
+    /// <summary>Active only with a grant from the cluster, never just because the active router is silent. For data
+    /// that must have a single writer.</summary>
     Fenced,
 }
 
-/// <summary>How members hear each other.</summary>
+/// <summary>How advertisements are sent.</summary>
 public enum VrrpTransport
 {
-    /// <summary>224.0.0.18 and ff02::12.</summary>
+    /// <summary>To the groups 224.0.0.18 and ff02::12.</summary>
     Multicast,
 
     /// <summary>One copy to each peer.</summary>
     Unicast,
 }
 
-/// <summary>Which checksum adverts of version 3 over IPv4 carry. Both are accepted.</summary>
+/// <summary>The checksum form that is sent in VRRPv3 over IPv4. Both forms are always accepted.</summary>
 public enum VrrpChecksumChoice
 {
-    /// <summary>RFC 9568's, until a peer is heard that uses the other.</summary>
+    /// <summary>The RFC 9568 form, until a peer is seen to use the other one.</summary>
     Auto,
 
-    /// <summary>The message alone.</summary>
+    /// <summary>The checksum covers only the VRRP message.</summary>
     Rfc9568,
 
-    /// <summary>With the pseudo-header, as keepalived and FRR have it.</summary>
+    /// <summary>The checksum includes the IP pseudo-header, as in keepalived and FRR.</summary>
     Rfc5798,
 }
 
 /// <summary>An address of a virtual router.</summary>
-/// <param name="Address">The address.</param>
-/// <param name="PrefixLength">Bits of its network.</param>
-/// <param name="Interface">Where it is set; empty for the router's own interface.</param>
-/// <param name="IsAdvertised">It is named in adverts.</param>
+/// <param name="Address">The virtual IP.</param>
+/// <param name="PrefixLength">The network prefix length.</param>
+/// <param name="Interface">The interface to add it to; empty for the router's own interface.</param>
+/// <param name="IsAdvertised">True if it is listed in advertisements.</param>
 public sealed record VirtualAddress(VrrpAddress Address, int PrefixLength, string Interface, bool IsAdvertised);
 
-/// <summary>Another router that adverts are exchanged with by unicast.</summary>
-/// <param name="Address">Its address.</param>
-/// <param name="MinTtl">Least time to live of what it sends.</param>
-/// <param name="MaxTtl">Most.</param>
-/// <param name="IsMember">It is one of ours, not a foreign router.</param>
+/// <summary>A unicast peer of a virtual router.</summary>
+/// <param name="Address">The peer's address.</param>
+/// <param name="MinTtl">The lowest TTL accepted from the peer.</param>
+/// <param name="MaxTtl">The highest TTL accepted from the peer.</param>
+/// <param name="IsMember">True for a configured member, false for an external router.</param>
 public sealed record VrrpPeer(VrrpAddress Address, byte MinTtl, byte MaxTtl, bool IsMember);
 
-/// <summary>All that the configuration says of one virtual router on this node. One family: a router with addresses of
-/// both is two. Times are nanoseconds: they meet the clock in a process that allocates nothing.</summary>
+/// <summary>The configuration of one virtual router on this node, for one address family. A router with IPv4 and IPv6
+/// addresses has two instances. Durations are in nanoseconds, the unit of the real-time clock.</summary>
 public sealed record VirtualRouterSettings
 {
-    /// <summary>Its name in the configuration.</summary>
+    /// <summary>The router's name in the configuration.</summary>
     public required string Id { get; init; }
 
-    /// <summary>Its number on the link: 1 to 255.</summary>
+    /// <summary>The virtual router ID (VRID), from 1 to 255.</summary>
     public required byte Vrid { get; init; }
 
-    /// <summary>2 or 3.</summary>
+    /// <summary>The VRRP version, 2 or 3.</summary>
     public byte Version { get; init; } = 3;
 
-    /// <summary>Its family.</summary>
+    /// <summary>True for IPv6, false for IPv4.</summary>
     public bool IsIpv6 { get; init; }
 
-    /// <summary>The interface that it speaks on.</summary>
+    /// <summary>The network interface on which advertisements are sent and received.</summary>
     public required string Interface { get; init; }
 
-    /// <summary>Its addresses, in the order of the configuration.</summary>
+    /// <summary>The virtual IPs, in configuration order.</summary>
     public required IReadOnlyList<VirtualAddress> Addresses { get; init; }
 
-    /// <summary>Those that are advertised, in the same order.</summary>
+    /// <summary>The virtual IPs that are listed in advertisements, in configuration order.</summary>
     public VrrpAddress[] Advertised { get; init; } = [];
 
-    /// <summary>Routes that are there while it is active.</summary>
+    /// <summary>The routes that are installed while the router is active.</summary>
     public IReadOnlyList<Route> Routes { get; init; } = [];
 
-    /// <summary>Rules that are there while it is active.</summary>
+    /// <summary>The policy routing rules that are installed while the router is active.</summary>
     public IReadOnlyList<RoutingRule> Rules { get; init; } = [];
 
-    /// <summary>Both as they were written, in this order.</summary>
+    /// <summary>The configuration text of <see cref="Routes"/>, followed by that of <see cref="Rules"/>.</summary>
     public IReadOnlyList<string> RouteTexts { get; init; } = [];
 
-    /// <summary>1 to 254; 255 for the owner of the addresses.</summary>
+    /// <summary>The configured priority: 1 to 254, or 255 for the address owner.</summary>
     public byte Priority { get; init; } = 100;
 
-    /// <summary>How often the active one speaks: whole centiseconds, in version 2 whole seconds.</summary>
+    /// <summary>The advertisement interval: a whole number of centiseconds, or of seconds in version 2.</summary>
     public long IntervalNs { get; init; } = 1_000_000_000;
 
-    /// <summary>A higher priority takes over from a living router.</summary>
+    /// <summary>True if this router takes over from an active router with a lower priority.</summary>
     public bool Preempt { get; init; } = true;
 
-    /// <summary>But not before it has heard the lower one for so long.</summary>
+    /// <summary>How long a lower-priority router must have been seen active before it is preempted.</summary>
     public long PreemptDelayNs { get; init; }
 
-    /// <summary>So many intervals of silence, and the skew, make an active one count as gone.</summary>
+    /// <summary>The number of missed advertisements after which, plus the skew time, the active router is considered
+    /// down.</summary>
     public int DownTimerAdverts { get; init; } = 3;
 
-    /// <summary>How long after the start nothing is sent and nothing is heard.</summary>
+    /// <summary>How long after startup the router neither sends nor processes advertisements.</summary>
     public long StartupDelayNs { get; init; }
 
-    /// <summary>How long a link may be down before it counts.</summary>
+    /// <summary>How long the link may be down before it counts as a fault.</summary>
     public long LinkDownDelayNs { get; init; }
 
-    /// <summary>Who may be active without being asked.</summary>
+    /// <summary>The class, which determines when the router may become active.</summary>
     public VipClass Class { get; init; } = VipClass.Free;
 
-    /// <summary>Class free: gives up without quorum.</summary>
+    /// <summary>For class "free": true if the router gives up its addresses when the node loses quorum.</summary>
     public bool YieldsWithoutQuorum { get; init; }
 
-    /// <summary>The resource that it is bound to; empty for none.</summary>
+    /// <summary>The resource that must be active on the same node; empty for none.</summary>
     public string BoundTo { get; init; } = "";
 
-    /// <summary>Packets to the addresses are taken by a router that does not own them.</summary>
+    /// <summary>Accept_Mode: true if packets to the virtual IPs are accepted even though this host is not the address
+    /// owner.</summary>
     public bool Accepts { get; init; } = true;
 
-    /// <summary>Use the virtual router's own hardware address.</summary>
+    /// <summary>True if the router uses the virtual MAC address instead of the interface's own.</summary>
     public bool UsesVirtualMac { get; init; }
 
-    /// <summary>How members hear each other.</summary>
+    /// <summary>Whether advertisements are sent by multicast or unicast.</summary>
     public VrrpTransport Transport { get; init; }
 
-    /// <summary>Our address as sender; none for the interface's first.</summary>
+    /// <summary>The source address of advertisements; none selects the interface's first address.</summary>
     public VrrpAddress Source { get; init; }
 
-    /// <summary>With whom adverts are exchanged by unicast; with multicast, who may send them by unicast too.</summary>
+    /// <summary>The unicast peers. With multicast transport, these peers may also send by unicast.</summary>
     public VrrpPeer[] Peers { get; init; } = [];
 
-    /// <summary>Routers that are not of this cluster take part: ranks are not used, since they know none.</summary>
+    /// <summary>True if routers outside the cluster take part. They do not support ranks, so the standard skew time is
+    /// used instead.</summary>
     public bool HasForeignPeers { get; init; }
 
-    /// <summary>The checksum of version 3 over IPv4.</summary>
+    /// <summary>The checksum form to send in VRRPv3 over IPv4.</summary>
     public VrrpChecksumChoice Checksum { get; init; }
 
-    /// <summary>Authentication of version 2.</summary>
+    /// <summary>The VRRPv2 authentication type.</summary>
     public VrrpAuthentication Authentication { get; init; }
 
-    /// <summary>The password of version 2, first octet highest, filled up with zeros.</summary>
+    /// <summary>The VRRPv2 password as eight big-endian bytes, padded with zeros.</summary>
     public ulong Password { get; init; }
 
-    /// <summary>What is done with trailers.</summary>
+    /// <summary>Whether HMAC trailers are sent and required.</summary>
     public VrrpTrailerMode TrailerMode { get; init; }
 
-    /// <summary>The keys of trailers; the first signs.</summary>
+    /// <summary>The HMAC keys. The first is used for signing.</summary>
     public VrrpTrailerKey[] TrailerKeys { get; init; } = [];
 
-    /// <summary>An advert of a lower active router is answered at once, as RFC 9568 has it.</summary>
+    /// <summary>True if an advertisement from a lower-priority active router is answered immediately, as RFC 9568
+    /// specifies.</summary>
     public bool AnswersLower { get; init; } = true;
 
-    /// <summary>Announcements when it becomes active: 1 to 10.</summary>
+    /// <summary>The number of announcements (gratuitous ARP or unsolicited neighbor advertisements) sent on becoming
+    /// active, from 1 to 10.</summary>
     public int Announcements { get; init; } = 5;
 
-    /// <summary>They are repeated once after this; 0 for not at all.</summary>
+    /// <summary>The time after becoming active at which one more announcement is sent; 0 for none.</summary>
     public long AnnounceRepeatNs { get; init; } = 5_000_000_000;
 
-    /// <summary>And at this interval for ever; 0 for never.</summary>
+    /// <summary>The interval of periodic announcements after that; 0 for none.</summary>
     public long AnnounceRefreshNs { get; init; }
 
-    /// <summary>The sync group that it is in; empty for none.</summary>
+    /// <summary>The name of the router's sync group; empty for none.</summary>
     public string SyncGroup { get; init; } = "";
 
-    /// <summary>True for the owner of the addresses.</summary>
+    /// <summary>True if this host is the address owner (priority 255).</summary>
     public bool IsOwner => Priority == VirtualRouterTimes.OwnerPriority;
 
-    /// <summary>Its hardware address: 00-00-5E-00-01-VRID, or 02 for IPv6. Source: RFC 9568, section 7.3.</summary>
+    /// <summary>The virtual MAC address: 00-00-5E-00-01-VRID for IPv4 and 00-00-5E-00-02-VRID for IPv6. Source: RFC
+    /// 9568, section 7.3.</summary>
     public long VirtualMac => 0x00005e_000100 + (IsIpv6 ? 0x100 : 0) + Vrid;
 }

@@ -2,94 +2,98 @@ using Ha.Resources.Agents.Vip;
 
 namespace Ha.Vrrp.Protocol;
 
-/// <summary>What a virtual router is on this node. Words of RFC 9568; the last one is keepalived's.</summary>
+/// <summary>The state of a virtual router on this node. The names come from RFC 9568, except Fault, which comes from
+/// keepalived.</summary>
 public enum VirtualRouterRole
 {
     /// <summary>Not started.</summary>
     Initialize,
 
-    /// <summary>Another one may be active; this one listens.</summary>
+    /// <summary>The router listens for advertisements from the active router.</summary>
     Backup,
 
-    /// <summary>It has the addresses.</summary>
+    /// <summary>The router holds the addresses and sends advertisements (MASTER in keepalived).</summary>
     Active,
 
-    /// <summary>Started, and unfit: a link, an address or a tracker is missing.</summary>
+    /// <summary>The router is started but ineligible: its link is down, it has no source address, or a check
+    /// failed.</summary>
     Fault,
 }
 
-/// <summary>Why a role changed.</summary>
+/// <summary>The reason for a role change.</summary>
 public enum RoleCause
 {
-    /// <summary>It was started.</summary>
+    /// <summary>The router was started.</summary>
     Started,
 
-    /// <summary>It was stopped.</summary>
+    /// <summary>The router was stopped.</summary>
     Stopped,
 
-    /// <summary>The active one was silent for the down interval.</summary>
+    /// <summary>The active router was silent for the down interval.</summary>
     Silence,
 
-    /// <summary>The active one resigned.</summary>
+    /// <summary>The active router resigned by sending priority 0.</summary>
     Resign,
 
-    /// <summary>A lower one was active.</summary>
+    /// <summary>This router preempted a router with a lower priority.</summary>
     Preempt,
 
-    /// <summary>A higher one, or an equal one with a greater address, is active.</summary>
+    /// <summary>A router with a higher priority, or with the same priority and a higher address, is active.</summary>
     Outranked,
 
-    /// <summary>The cluster granted it.</summary>
+    /// <summary>The cluster issued a grant.</summary>
     Granted,
 
-    /// <summary>The grant ran out or was called back.</summary>
+    /// <summary>The grant expired or was revoked.</summary>
     GrantEnded,
 
-    /// <summary>The resource that it is bound to started.</summary>
+    /// <summary>The bound resource started on this node.</summary>
     BoundStarted,
 
-    /// <summary>The resource that it is bound to stopped.</summary>
+    /// <summary>The bound resource stopped on this node.</summary>
     BoundStopped,
 
-    /// <summary>Quorum came.</summary>
+    /// <summary>The node gained quorum.</summary>
     QuorumGained,
 
-    /// <summary>Quorum went.</summary>
+    /// <summary>The node lost quorum.</summary>
     QuorumLost,
 
-    /// <summary>The cluster asked it to give up the addresses.</summary>
+    /// <summary>The router was ordered to give up the addresses.</summary>
     YieldOrdered,
 
-    /// <summary>The cluster asked it to take over.</summary>
+    /// <summary>The router was ordered to take over.</summary>
     TakeoverOrdered,
 
-    /// <summary>A tracker failed.</summary>
+    /// <summary>A tracked check failed.</summary>
     TrackerFailed,
 
     /// <summary>The link went down.</summary>
     LinkDown,
 
-    /// <summary>The interface has no address to send from.</summary>
+    /// <summary>The interface has no source address for advertisements.</summary>
     NoAddress,
 
-    /// <summary>What was missing is back.</summary>
+    /// <summary>The fault was cleared.</summary>
     Recovered,
 
-    /// <summary>We slept too long to know whether another one has taken over.</summary>
+    /// <summary>The process was stalled for so long that another router may have taken over.</summary>
     LateWakeUp,
 
-    /// <summary>Another router of the sync group went the same way.</summary>
+    /// <summary>Another router in the sync group changed its role.</summary>
     SyncGroup,
 
-    /// <summary>The process was killed while it was active; its addresses were held until it was there again.</summary>
+    /// <summary>The process was killed while active and has restarted; the guard kept its addresses in the
+    /// meantime.</summary>
     Resumed,
 }
 
-/// <summary>All that a virtual router knows between two events. A value that is copied and never allocated. Deadlines
-/// are nanoseconds of the monotonic clock; those that do not run are <see cref="VirtualRouterTimes.Never"/>.</summary>
+/// <summary>The state of a virtual router between two events. It is a struct so that the real-time path does not
+/// allocate. Deadlines are monotonic times in nanoseconds, or <see cref="VirtualRouterTimes.Never"/> if the timer is
+/// not running.</summary>
 public readonly record struct VirtualRouterState
 {
-    /// <summary>Before the start.</summary>
+    /// <summary>The state before the router is started.</summary>
     public static VirtualRouterState Initial { get; } = new()
     {
         StartAt = VirtualRouterTimes.Never,
@@ -103,117 +107,119 @@ public readonly record struct VirtualRouterState
         HasQuorum = true,
     };
 
-    /// <summary>Its role.</summary>
+    /// <summary>The current role.</summary>
     public VirtualRouterRole Role { get; init; }
 
-    /// <summary>Our address on the link; none when there is none.</summary>
+    /// <summary>This host's source address on the link; none if it has no usable address.</summary>
     public VrrpAddress Own { get; init; }
 
-    /// <summary>The link carries.</summary>
+    /// <summary>True if the link has carrier.</summary>
     public bool IsLinkUp { get; init; }
 
-    /// <summary>Number of trackers that say: unfit.</summary>
+    /// <summary>The number of failed checks that make the router ineligible.</summary>
     public int Faults { get; init; }
 
-    /// <summary>Another router of the sync group is unfit.</summary>
+    /// <summary>True if another router in the sync group has a fault.</summary>
     public bool IsGroupFaulted { get; init; }
 
-    /// <summary>Sum of the trackers' weights.</summary>
+    /// <summary>The sum of the checks' priority adjustments.</summary>
     public int Weight { get; init; }
 
-    /// <summary>Least interval that this host can keep.</summary>
+    /// <summary>The shortest advertisement interval that this host can sustain.</summary>
     public long FloorNs { get; init; }
 
-    /// <summary>Active_Adver_Interval: that of the active router, learnt in version 3.</summary>
+    /// <summary>The RFC's Active_Adver_Interval: the active router's interval, learned from its advertisements in
+    /// version 3.</summary>
     public long ActiveIntervalNs { get; init; }
 
-    /// <summary>End of the startup delay.</summary>
+    /// <summary>The end of the startup delay.</summary>
     public long StartAt { get; init; }
 
-    /// <summary>Active_Down_Timer.</summary>
+    /// <summary>The deadline of the RFC's Active_Down_Timer.</summary>
     public long DownAt { get; init; }
 
-    /// <summary>Adver_Timer.</summary>
+    /// <summary>The deadline of the RFC's Adver_Timer.</summary>
     public long AdvertAt { get; init; }
 
-    /// <summary>Next announcement.</summary>
+    /// <summary>When the next gratuitous ARP or neighbor advertisement is due.</summary>
     public long AnnounceAt { get; init; }
 
-    /// <summary>From when on a lower active router is not waited for.</summary>
+    /// <summary>The end of the preempt delay, after which lower-priority advertisements are ignored.</summary>
     public long PreemptAt { get; init; }
 
-    /// <summary>When a link that is down counts.</summary>
+    /// <summary>When a lost carrier starts to count as a fault.</summary>
     public long LinkDownAt { get; init; }
 
-    /// <summary>It has resigned for a planned move, says nothing any more, and keeps the addresses until somebody else
-    /// is heard, but not longer than this.</summary>
+    /// <summary>The deadline of a planned handover. The router has resigned and stopped advertising, but keeps the
+    /// addresses until a successor advertises or this time passes.</summary>
     public long LeavingAt { get; init; }
 
-    /// <summary>When the grant ends, on this node's own clock, drift taken off.</summary>
+    /// <summary>When the grant expires, on this node's monotonic clock.</summary>
     public long GrantEndsAt { get; init; }
 
-    /// <summary>There is a grant; it may wait for <see cref="AwaitedRelease"/>.</summary>
+    /// <summary>True if the router has a grant, which may still be waiting for <see cref="AwaitedRelease"/>.</summary>
     public bool HasGrant { get; init; }
 
-    /// <summary>Epoch of the newest grant; older ones are ignored.</summary>
+    /// <summary>The number of the newest grant. Grants with lower numbers are ignored.</summary>
     public ulong Epoch { get; init; }
 
-    /// <summary>The epoch whose holder must have released it first; 0 for none.</summary>
+    /// <summary>The number of the grant that its holder must release first; 0 for none.</summary>
     public ulong AwaitedRelease { get; init; }
 
-    /// <summary>The newest epoch that this node said, or may have said, to be released: it never counts here again.
-    /// </summary>
+    /// <summary>The newest grant that this node has released or may have reported as released. It is never accepted
+    /// again.</summary>
     public ulong ReleasedEpoch { get; init; }
 
-    /// <summary>The resource that it is bound to is active here.</summary>
+    /// <summary>True if the bound resource is active on this node.</summary>
     public bool IsBoundActive { get; init; }
 
-    /// <summary>The cluster's partition has quorum.</summary>
+    /// <summary>True if this node's partition has quorum.</summary>
     public bool HasQuorum { get; init; }
 
-    /// <summary>Place among the candidates: 1 for the first; 0 when not known.</summary>
+    /// <summary>This node's position among the takeover candidates, starting at 1; 0 if unknown.</summary>
     public int Rank { get; init; }
 
-    /// <summary>Nobody is heard that it must wait for: it becomes active as soon as it may.</summary>
+    /// <summary>True if there is no active router to wait for, so this one becomes active as soon as its class
+    /// allows.</summary>
     public bool IsWilling { get; init; }
 
-    /// <summary>The active router resigned.</summary>
+    /// <summary>True if the active router has sent priority 0.</summary>
     public bool IsResignHeard { get; init; }
 
-    /// <summary>A lower active router is being outwaited.</summary>
+    /// <summary>True while a lower-priority router's advertisements are being ignored in order to preempt it.</summary>
     public bool IsLowerHeard { get; init; }
 
-    /// <summary>It was asked to give up the addresses, and does not want them back from whoever took them.</summary>
+    /// <summary>True if the router was ordered to give up the addresses and must not preempt its successor.</summary>
     public bool IsYielding { get; init; }
 
-    /// <summary>The checksum of a peer's last advert of version 3 over IPv4; None while there was none.</summary>
+    /// <summary>The checksum form of the last VRRPv3 IPv4 advertisement received; None until one arrives.</summary>
     public VrrpChecksumForms HeardChecksum { get; init; }
 
-    /// <summary>How many adverts it sent as the active one without having heard anybody.</summary>
+    /// <summary>The number of advertisements sent while no peer's checksum form was known.</summary>
     public int UnheardAdverts { get; init; }
 
-    /// <summary>Announcements since they were last begun.</summary>
+    /// <summary>The number of announcements sent in the current sequence.</summary>
     public int Announced { get; init; }
 
-    /// <summary>When announcements were last begun.</summary>
+    /// <summary>When the current announcement sequence started.</summary>
     public long AnnouncedFrom { get; init; }
 
-    /// <summary>The active router that was heard last.</summary>
+    /// <summary>The address of the active router that was seen last.</summary>
     public VrrpAddress ActivePeer { get; init; }
 
-    /// <summary>Its priority.</summary>
+    /// <summary>The priority of <see cref="ActivePeer"/>.</summary>
     public byte ActivePriority { get; init; }
 
-    /// <summary>The earliest deadline: when <see cref="VirtualRouterEventKind.TimerExpired"/> is due.</summary>
+    /// <summary>The earliest deadline, at which <see cref="VirtualRouterEventKind.TimerExpired"/> is due.</summary>
     public long NextDeadline => Math.Min(
         Math.Min(Math.Min(StartAt, DownAt), Math.Min(AdvertAt, AnnounceAt)),
         Math.Min(
             Math.Min(LinkDownAt, LeavingAt),
             Role == VirtualRouterRole.Active ? GrantEndsAt : VirtualRouterTimes.Never));
 
-    /// <summary>It gives its addresses to whoever comes.</summary>
+    /// <summary>True during a planned handover, while the router waits for a successor.</summary>
     public bool IsLeaving => LeavingAt != VirtualRouterTimes.Never;
 
-    /// <summary>Unfit for a reason of its own.</summary>
+    /// <summary>True if the router has a fault of its own, as opposed to one in its sync group.</summary>
     public bool IsUnfit => Faults > 0 || !IsLinkUp || Own.IsNone;
 }

@@ -3,55 +3,55 @@ using Ha.Resources.Agents.Vip;
 
 namespace Ha.Vrrp.Protocol;
 
-/// <summary>Why bytes are no advert.</summary>
+/// <summary>The reason why a payload is not a well-formed VRRP advertisement.</summary>
 public enum VrrpDecodeError
 {
-    /// <summary>They are one.</summary>
+    /// <summary>The payload is well-formed.</summary>
     None,
 
-    /// <summary>Fewer than eight octets.</summary>
+    /// <summary>The payload is shorter than the eight-byte header.</summary>
     TooShort,
 
-    /// <summary>Neither version 2 over IPv4 nor version 3.</summary>
+    /// <summary>The version is neither 3 nor, over IPv4, 2.</summary>
     UnknownVersion,
 
-    /// <summary>Type is not 1.</summary>
+    /// <summary>The message type is not 1 (advertisement).</summary>
     NotAdvertisement,
 
-    /// <summary>Fewer octets than its count of addresses, and the authentication data of version 2, need. CARP, which
-    /// shares the protocol number, ends here.</summary>
+    /// <summary>The payload is too short for its address count and, in version 2, the authentication data. CARP
+    /// packets, which use the same IP protocol number, fail with this error.</summary>
     Incomplete,
 }
 
-/// <summary>VRRP on the wire: version 2 over IPv4 (RFC 3768, section 5), version 3 over both (RFC 9568, section 5).
-/// Reads and writes spans and allocates nothing.</summary>
+/// <summary>Encodes and decodes VRRP messages without allocating: version 2 over IPv4 (RFC 3768, section 5) and version
+/// 3 over IPv4 and IPv6 (RFC 9568, section 5).</summary>
 public static class VrrpCodec
 {
-    /// <summary>The number in the IP header.</summary>
+    /// <summary>The IP protocol number of VRRP.</summary>
     public const byte Protocol = 112;
 
-    /// <summary>Octets before the addresses.</summary>
+    /// <summary>The length of the header that precedes the addresses.</summary>
     public const int HeaderBytes = 8;
 
-    /// <summary>Octets after the addresses in version 2.</summary>
+    /// <summary>The length of the authentication data that follows the addresses in version 2.</summary>
     public const int AuthenticationBytes = 8;
 
-    /// <summary>Longest interval that version 3 can say: 12 bits of centiseconds.</summary>
+    /// <summary>The longest interval that version 3 can encode in its 12-bit field, in centiseconds.</summary>
     public const int MaxIntervalCs = 4095;
 
-    /// <summary>Longest interval that version 2 can say, in seconds.</summary>
+    /// <summary>The longest interval that version 2 can encode, in seconds.</summary>
     public const int MaxIntervalSeconds = 255;
 
     private const byte Advertisement = 1;
     private const int ChecksumAt = 6;
 
-    /// <summary>Octets of the longest message of either version.</summary>
+    /// <summary>The length of the longest possible message of either version.</summary>
     public const int MaxMessageBytes = HeaderBytes + (255 * VrrpAddress.Ipv6Bytes);
 
-    /// <summary>Reads the payload of an IP packet that anyone on the network may have sent. The length is that of the
-    /// IP header, without the padding of Ethernet.</summary>
-    /// <returns>False, with the reason, for anything that is no advert by its form. Whether its checksum, interval and
-    /// addresses are right is <see cref="AdvertChecks"/>' question. Throws nothing.</returns>
+    /// <summary>Decodes an untrusted IP payload without throwing. The payload must be cut to the length in the IP
+    /// header, without Ethernet padding.</summary>
+    /// <returns>False, with the reason, if the payload is malformed. Checksum, interval and addresses are validated by
+    /// <see cref="AdvertChecks"/>.</returns>
     public static bool TryDecode(
         ReadOnlySpan<byte> payload, in VrrpCarrier carrier, out VrrpAdvert advert, out VrrpDecodeError error)
     {
@@ -90,23 +90,23 @@ public static class VrrpCodec
         return true;
     }
 
-    /// <summary>One of the addresses of a decoded message.</summary>
+    /// <summary>Reads one address of a decoded message.</summary>
     /// <param name="payload">The bytes that were decoded.</param>
-    /// <param name="advert">What they were decoded to.</param>
-    /// <param name="index">0 to count - 1.</param>
+    /// <param name="advert">The decoded header.</param>
+    /// <param name="index">The zero-based position of the address.</param>
     public static VrrpAddress AddressAt(ReadOnlySpan<byte> payload, in VrrpAdvert advert, int index)
     {
         var bytes = advert.IsIpv6 ? VrrpAddress.Ipv6Bytes : VrrpAddress.Ipv4Bytes;
         return VrrpAddress.Read(payload.Slice(HeaderBytes + (index * bytes), bytes));
     }
 
-    /// <summary>Writes an advert. Version, VRID, priority, interval and authentication are taken from
-    /// <paramref name="advert"/>, its checksum form too: with both or none, the one of RFC 9568.</summary>
-    /// <param name="target">Room for the message.</param>
-    /// <param name="advert">What it says.</param>
-    /// <param name="addresses">Its addresses, of the family of the carrier; at most 255.</param>
-    /// <param name="carrier">From where to where it goes; a pseudo-header needs them.</param>
-    /// <returns>The octets written; 0 when there is no room for them.</returns>
+    /// <summary>Encodes an advertisement.</summary>
+    /// <param name="target">The buffer for the message.</param>
+    /// <param name="advert">Supplies the version, VRID, priority, interval, authentication and checksum form. If it
+    /// names both forms or neither, the RFC 9568 form is used.</param>
+    /// <param name="addresses">At most 255 addresses, of the same family as <paramref name="carrier"/>.</param>
+    /// <param name="carrier">The source and destination, for the pseudo-header.</param>
+    /// <returns>The number of bytes written; 0 if the message does not fit.</returns>
     public static int Encode(
         Span<byte> target, in VrrpAdvert advert, ReadOnlySpan<VrrpAddress> addresses, in VrrpCarrier carrier)
     {
@@ -149,8 +149,8 @@ public static class VrrpCodec
         return length;
     }
 
-    /// <summary>Gives an encoded message another priority, and mends its checksum, so that a prepared packet can be
-    /// sent as a resignation. Source: RFC 1624.</summary>
+    /// <summary>Changes the priority in an encoded message and updates the checksum incrementally (RFC 1624), so that a
+    /// prebuilt packet can be sent as a resignation.</summary>
     public static void ChangePriority(Span<byte> message, byte priority)
     {
         var old = BinaryPrimitives.ReadUInt16BigEndian(message[2..]);
@@ -161,12 +161,12 @@ public static class VrrpCodec
             message[ChecksumAt..], InternetChecksum((uint)sum + (ushort)~old + changed));
     }
 
-    /// <summary>Octets that a message of a version with so many addresses has.</summary>
+    /// <summary>Returns the length of a message with the given version and address count.</summary>
     public static int MessageBytesOf(int version, int count, bool isIpv6) =>
         HeaderBytes + (count * (isIpv6 ? VrrpAddress.Ipv6Bytes : VrrpAddress.Ipv4Bytes))
         + (version == 2 ? AuthenticationBytes : 0);
 
-    /// <summary>Which forms of the checksum a message has.</summary>
+    /// <summary>Returns the checksum forms under which a message is valid.</summary>
     public static VrrpChecksumForms FormsOf(ReadOnlySpan<byte> message, in VrrpCarrier carrier)
     {
         var sum = Sum(message);

@@ -4,73 +4,78 @@ using Ha.Resources.Agents.Vip;
 
 namespace Ha.Vrrp.Protocol;
 
-/// <summary>What a receiver does with the trailer.</summary>
+/// <summary>How a router uses the HMAC trailer. The intermediate modes allow enabling it one host at a time.</summary>
 public enum VrrpTrailerMode
 {
-    /// <summary>No trailer is sent; one that comes is ignored.</summary>
+    /// <summary>No trailer is sent, and received trailers are ignored.</summary>
     Off,
 
-    /// <summary>None is sent; one that comes must be right; adverts without are taken. The first step of a change.
-    /// </summary>
+    /// <summary>No trailer is sent. A received trailer must be valid, but advertisements without one are accepted. This
+    /// is the first step of a rollout.</summary>
     ReceiveOnly,
 
-    /// <summary>It is sent; one that comes must be right; adverts without are taken. The second step.</summary>
+    /// <summary>A trailer is sent. A received trailer must be valid, but advertisements without one are accepted. This
+    /// is the second step of a rollout.</summary>
     Permissive,
 
-    /// <summary>It is sent, and only adverts with a right one are taken.</summary>
+    /// <summary>A trailer is sent, and only advertisements with a valid trailer are accepted.</summary>
     Enforce,
 }
 
-/// <summary>Why a trailer does not count.</summary>
+/// <summary>The result of checking an HMAC trailer.</summary>
 public enum VrrpTrailerError
 {
-    /// <summary>It counts.</summary>
+    /// <summary>The trailer is valid.</summary>
     None,
 
-    /// <summary>There is none where one must be.</summary>
+    /// <summary>The advertisement has no trailer.</summary>
     Missing,
 
-    /// <summary>Not 28 octets, another type, or reserved octets in use.</summary>
+    /// <summary>The trailer is not 28 bytes long, has an unknown type, or has nonzero reserved bytes.</summary>
     Malformed,
 
-    /// <summary>Its time is outside of the window.</summary>
+    /// <summary>The timestamp is outside the allowed window.</summary>
     Stale,
 
-    /// <summary>We have no key of its number.</summary>
+    /// <summary>No key with the trailer's key ID is configured.</summary>
     UnknownKey,
 
-    /// <summary>Its sum is wrong.</summary>
+    /// <summary>The HMAC does not match.</summary>
     Wrong,
 
-    /// <summary>Its sequence does not grow: it was sent before.</summary>
+    /// <summary>The sequence number is not greater than the last one, which indicates a replay.</summary>
     Replayed,
 }
 
-/// <summary>A key of a virtual router.</summary>
-/// <param name="Id">Its number in the trailer.</param>
-/// <param name="Secret">The key: at least 16 octets.</param>
+/// <summary>An HMAC key of a virtual router.</summary>
+/// <param name="Id">The key ID in the trailer.</param>
+/// <param name="Secret">The key, at least 16 bytes long.</param>
 public sealed record VrrpTrailerKey(byte Id, byte[] Secret);
 
-/// <summary>The 28 octets that follow a message and prove that a holder of the key sent it. Sources: the expired
-/// Internet-Draft draft-cassen-vrrp-auth-hmac, and what keepalived 2.4 sends: type, key number, two octets of zero, a
-/// sequence of 64 bits (seconds since 1970, 1/65536 s, a counter), and the first half of HMAC-SHA256 over twenty octets
-/// (family, version, VRID, zero, source), the message, and the trailer with its sum as zeros.</summary>
+/// <summary>The 28-byte HMAC trailer that follows a VRRP message and authenticates its sender.</summary>
+/// <remarks>
+/// <para>Layout: type, key ID, two zero bytes, a 64-bit sequence number (Unix seconds, 1/65536 s and a counter), and
+/// the first half of an HMAC-SHA256. The HMAC covers a 20-byte prefix (family, version, VRID, zero, source address),
+/// the message, and the trailer with its HMAC field zeroed.</para>
+/// <para>Sources: the expired Internet-Draft draft-cassen-vrrp-auth-hmac, and the packets that keepalived 2.4
+/// sends.</para>
+/// </remarks>
 public static class VrrpTrailer
 {
-    /// <summary>Octets of a trailer.</summary>
+    /// <summary>The length of a trailer.</summary>
     public const int Bytes = 28;
 
-    /// <summary>The type that is sent.</summary>
+    /// <summary>The value of the trailer's type field.</summary>
     public const byte Type = 1;
 
     private const int SumBytes = 16;
     private const int SumAt = Bytes - SumBytes;
     private const int BoundBytes = 20;
 
-    /// <summary>The next sequence of a sender: the clock, or one more than the last where the clock has not moved on.
-    /// So it grows across a restart, as long as the clock does.</summary>
-    /// <param name="last">The last one; 0 for none.</param>
-    /// <param name="utcNs">Nanoseconds since 1970.</param>
+    /// <summary>Returns a sender's next sequence number: the current time, or the last number plus one if the clock has
+    /// not advanced. The sequence therefore keeps increasing across restarts as long as the clock does.</summary>
+    /// <param name="last">The last sequence number; 0 for none.</param>
+    /// <param name="utcNs">The Unix time in nanoseconds.</param>
     public static ulong NextSequence(ulong last, long utcNs)
     {
         var seconds = (ulong)(utcNs / 1_000_000_000);
@@ -80,12 +85,12 @@ public static class VrrpTrailer
     }
 
     /// <summary>Appends a trailer to a message.</summary>
-    /// <param name="packet">The message, with room for the trailer after it.</param>
-    /// <param name="messageBytes">Octets of the message.</param>
+    /// <param name="packet">The message, followed by room for the trailer.</param>
+    /// <param name="messageBytes">The length of the message.</param>
     /// <param name="source">The sender's address.</param>
-    /// <param name="key">The key.</param>
-    /// <param name="sequence">Greater than every one before.</param>
-    /// <returns>Octets of message and trailer; 0 when there is no room.</returns>
+    /// <param name="key">The signing key.</param>
+    /// <param name="sequence">A number greater than all that were sent before.</param>
+    /// <returns>The combined length of message and trailer; 0 if there is no room.</returns>
     public static int Append(
         Span<byte> packet, int messageBytes, VrrpAddress source, VrrpTrailerKey key, ulong sequence)
     {
@@ -105,15 +110,16 @@ public static class VrrpTrailer
         return messageBytes + Bytes;
     }
 
-    /// <summary>Is the trailer after a message right? Cheap reasons to refuse come before the sum.</summary>
-    /// <param name="packet">Message and what follows it.</param>
+    /// <summary>Verifies the trailer of a message. The cheap checks run before the HMAC is computed.</summary>
+    /// <param name="packet">The message and the bytes that follow it.</param>
     /// <param name="advert">The decoded message.</param>
     /// <param name="source">The sender's address.</param>
-    /// <param name="keys">The keys that we know.</param>
-    /// <param name="lastSequence">The last right sequence of this sender; 0 for none.</param>
-    /// <param name="utcNs">Nanoseconds since 1970.</param>
-    /// <param name="windowSeconds">How far the sender's clock may be from ours; 0 for any.</param>
-    /// <param name="sequence">The sequence, for the next time; unchanged when the trailer does not count.</param>
+    /// <param name="keys">The configured keys.</param>
+    /// <param name="lastSequence">The last valid sequence number from this sender; 0 for none.</param>
+    /// <param name="utcNs">The Unix time in nanoseconds.</param>
+    /// <param name="windowSeconds">The allowed clock difference to the sender; 0 disables this check.</param>
+    /// <param name="sequence">The trailer's sequence number if it is valid, otherwise
+    /// <paramref name="lastSequence"/>.</param>
     public static VrrpTrailerError Check(
         ReadOnlySpan<byte> packet, in VrrpAdvert advert, VrrpAddress source, ReadOnlySpan<VrrpTrailerKey> keys,
         ulong lastSequence, long utcNs, int windowSeconds, out ulong sequence)

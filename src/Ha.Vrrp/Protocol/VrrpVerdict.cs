@@ -1,99 +1,103 @@
 namespace Ha.Vrrp.Protocol;
 
-/// <summary>Why an advert is not listened to; named as `ha vrrp decode` prints it.</summary>
+/// <summary>The reason why an advertisement is discarded. <c>ha vrrp decode</c> prints these names.</summary>
 public enum VrrpDiscard
 {
-    /// <summary>It is listened to.</summary>
+    /// <summary>The advertisement is accepted.</summary>
     None,
 
-    /// <summary>A piece of a packet.</summary>
+    /// <summary>The packet is an IP fragment.</summary>
     Fragment,
 
-    /// <summary>Octets are missing.</summary>
+    /// <summary>The message is truncated.</summary>
     Length,
 
-    /// <summary>Another version than the router's.</summary>
+    /// <summary>The version is unknown or differs from the router's.</summary>
     Version,
 
-    /// <summary>No advertisement.</summary>
+    /// <summary>The message type is not an advertisement.</summary>
     Type,
 
-    /// <summary>No router of this number and family is on the interface.</summary>
+    /// <summary>The interface has no router with this VRID and address family.</summary>
     Vrid,
 
-    /// <summary>It came over a router, or from a peer that is not as far away as it should be.</summary>
+    /// <summary>The TTL is not 255, so the packet was routed, or it is outside a unicast peer's allowed
+    /// range.</summary>
     Ttl,
 
     /// <summary>The checksum is wrong.</summary>
     Checksum,
 
-    /// <summary>Another kind of authentication than the router's.</summary>
+    /// <summary>The authentication type differs from the router's.</summary>
     AuthType,
 
-    /// <summary>Another password.</summary>
+    /// <summary>The password is wrong.</summary>
     Auth,
 
-    /// <summary>An interval of 0, or in version 2 another one than the router's.</summary>
+    /// <summary>The interval is 0 or, in version 2, differs from the router's.</summary>
     Interval,
 
-    /// <summary>No address.</summary>
+    /// <summary>The address count is 0.</summary>
     Count,
 
     /// <summary>The first IPv6 address is not link-local.</summary>
     FirstAddress,
 
-    /// <summary>Version 2: other addresses, and not from their owner.</summary>
+    /// <summary>In version 2, the address list differs from the router's and the sender is not the address
+    /// owner.</summary>
     Addresses,
 
-    /// <summary>By unicast to a router that listens to the group, or the other way round.</summary>
+    /// <summary>A multicast router received unicast from an unlisted host, or a unicast router received
+    /// multicast.</summary>
     Destination,
 
-    /// <summary>From our own address.</summary>
+    /// <summary>The source address is this host's own.</summary>
     Own,
 
-    /// <summary>From nobody that is listed as a peer.</summary>
+    /// <summary>The sender is not a configured unicast peer.</summary>
     Peer,
 
-    /// <summary>The trailer is missing or wrong.</summary>
+    /// <summary>The HMAC trailer is missing or invalid.</summary>
     Trailer,
 }
 
-/// <summary>What is worth a line in a log, of an advert that is listened to.</summary>
+/// <summary>Irregularities of an accepted advertisement that are worth logging.</summary>
 [Flags]
 public enum VrrpRemarks
 {
-    /// <summary>Nothing.</summary>
+    /// <summary>No irregularities.</summary>
     None = 0,
 
-    /// <summary>Its interval is not ours.</summary>
+    /// <summary>The interval differs from the configured one.</summary>
     Interval = 1,
 
-    /// <summary>Its addresses are not ours.</summary>
+    /// <summary>The addresses differ from the configured ones.</summary>
     Addresses = 2,
 
-    /// <summary>Octets follow the message.</summary>
+    /// <summary>Extra bytes follow the message.</summary>
     Trailing = 4,
 }
 
-/// <summary>Whose rules are used.</summary>
+/// <summary>The set of rules by which advertisements are validated.</summary>
 public enum VrrpPolicy
 {
     /// <summary>RFC 9568; RFC 3768 for version 2.</summary>
     Rfc9568,
 
-    /// <summary>RFC 5798, as keepalived and FRR read it; RFC 3768 for version 2.</summary>
+    /// <summary>RFC 5798 as keepalived and FRR interpret it; RFC 3768 for version 2.</summary>
     Rfc5798,
 
-    /// <summary>Ours: RFC 9568, with either checksum of version 3 over IPv4.</summary>
+    /// <summary>RFC 9568, but accepting both checksum forms in VRRPv3 over IPv4. Running routers use this
+    /// policy.</summary>
     Dual,
 }
 
-/// <summary>Whether an advert is listened to, by which router, and what should be said of it.</summary>
-/// <param name="Router">Index of the router; -1 when none has its number.</param>
-/// <param name="Discard">Why not.</param>
-/// <param name="Remarks">What should be said.</param>
+/// <summary>The result of validating an advertisement.</summary>
+/// <param name="Router">The index of the matching router; -1 if there is none.</param>
+/// <param name="Discard">The reason for discarding the advertisement, or None.</param>
+/// <param name="Remarks">Irregularities to log.</param>
 public readonly record struct VrrpVerdict(int Router, VrrpDiscard Discard, VrrpRemarks Remarks)
 {
-    /// <summary>It is listened to.</summary>
+    /// <summary>True if the advertisement is accepted.</summary>
     public bool IsAccepted => Discard == VrrpDiscard.None;
 }

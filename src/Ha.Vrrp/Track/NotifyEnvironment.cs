@@ -1,9 +1,9 @@
 namespace Ha.Vrrp.Track;
 
-/// <summary>What programs that we call find around them: a search path, and nothing of ours.</summary>
+/// <summary>The environment for check and notify scripts. Nothing is inherited from this process.</summary>
 internal static class NotifyEnvironment
 {
-    /// <summary>The least.</summary>
+    /// <summary>The minimal environment: only PATH and LC_ALL.</summary>
     public static IReadOnlyDictionary<string, string> Plain { get; } = new Dictionary<string,
         string>(StringComparer.Ordinal)
     {

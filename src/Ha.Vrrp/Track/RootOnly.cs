@@ -2,18 +2,19 @@ using Ha.Hocon;
 
 namespace Ha.Vrrp.Track;
 
-/// <summary>Whether somebody else than root could change what root is about to run: the program, what it reads its text
-/// from, or a folder on the way there.</summary>
+/// <summary>Checks that only root can modify a command that is about to run as root: the executable, any script passed
+/// to an interpreter, and every directory on their paths.</summary>
 internal static class RootOnly
 {
     private const int MaxLinks = 40;
 
-    // These do what a file says that stands behind them.
+    // For these programs, the files named in the arguments are checked too.
     private static readonly string[] s_interpreters =
         ["sh", "bash", "dash", "ash", "ksh", "zsh", "env", "perl", "python", "ruby", "php", "node"];
 
-    /// <summary>Null, or which path is not root's alone, and why.</summary>
-    /// <param name="command">The program's whole path, and its arguments.</param>
+    /// <summary>Returns a description of the first path that a non-root user can modify, or null if there is
+    /// none.</summary>
+    /// <param name="command">The executable's absolute path, followed by its arguments.</param>
     public static string? Problem(IReadOnlyList<string> command)
     {
         var name = Path.GetFileName(command[0]).TrimEnd([.. "0123456789."]);
@@ -39,7 +40,7 @@ internal static class RootOnly
             var next = Path.Combine(done, name);
             if (FileFacts.Of(next) is not { } facts)
             {
-                // What is not there cannot be run: that says so itself.
+                // A missing file is not a security problem, and running it reports its own error.
                 return null;
             }
 
@@ -70,7 +71,7 @@ internal static class RootOnly
         return null;
     }
 
-    // In a folder such as /tmp everybody may make files, and nobody may change those of others.
+    // A sticky directory such as /tmp is safe: any user can create files in it, but cannot replace those of others.
     private static string? WriterOf(FileFacts facts) =>
         facts.UserId != 0 ? $"user {facts.UserId}"
         : facts.Kind == FileKind.Link ? null

@@ -4,12 +4,12 @@ using Ha.Resources.Agents;
 
 namespace Ha.Vrrp.Track;
 
-/// <summary>The account that checks and notify programs run as: the one that is named, else keepalived's own rule, the
-/// account keepalived_script where there is one, and root otherwise. As root nothing runs that another could change.
-/// Source: keepalived.conf(5), script_user and enable_script_security.</summary>
+/// <summary>Chooses the user for check and notify scripts: the configured one, or else, as in keepalived,
+/// keepalived_script if that user exists and root otherwise. A script that a non-root user could modify is never run as
+/// root. Source: script_user and enable_script_security in keepalived.conf(5).</summary>
 internal static unsafe partial class ScriptAccount
 {
-    /// <summary>The account that is taken where none is named and it exists.</summary>
+    /// <summary>The default user, if it exists.</summary>
     public const string Usual = "keepalived_script";
 
     private const string SetPrivileges = "/usr/bin/setpriv";
@@ -17,17 +17,17 @@ internal static unsafe partial class ScriptAccount
     private static readonly Lock s_gate = new();
     private static readonly ConcurrentDictionary<string, (uint User, uint Group)> s_known = new(StringComparer.Ordinal);
 
-    /// <summary>Makes of a command what runs it as its account.</summary>
-    /// <param name="user">USER or USER:GROUP; empty for the rule.</param>
-    /// <param name="command">The program's whole path, and its arguments.</param>
-    /// <param name="whole">What is to be started.</param>
-    /// <returns>Empty, or why it must not run.</returns>
+    /// <summary>Wraps a command in setpriv if it must run as a non-root user.</summary>
+    /// <param name="user">USER or USER:GROUP; empty for the default.</param>
+    /// <param name="command">The executable's absolute path, followed by its arguments.</param>
+    /// <param name="whole">The command line to execute.</param>
+    /// <returns>The reason why the command must not run, or empty if it may.</returns>
     public static string Prepare(string user, IReadOnlyList<string> command, out IReadOnlyList<string> whole)
     {
         whole = command;
         if (!Environment.IsPrivilegedProcess)
         {
-            // Who is nobody special can only be himself.
+            // An unprivileged process cannot switch users, so the command runs as the current user.
             return "";
         }
 
@@ -60,7 +60,7 @@ internal static unsafe partial class ScriptAccount
             return known;
         }
 
-        // The C library's answer is in a place that the next question overwrites.
+        // getpwnam returns a static buffer that the next call overwrites.
         lock (s_gate)
         {
             var entry = GetAccount(name);
@@ -76,7 +76,7 @@ internal static unsafe partial class ScriptAccount
     [LibraryImport("libc", EntryPoint = "getpwnam", StringMarshalling = StringMarshalling.Utf8)]
     private static partial Account* GetAccount(string name);
 
-    /// <summary>struct passwd, as far as it is read.</summary>
+    /// <summary>The leading fields of struct passwd.</summary>
     [StructLayout(LayoutKind.Sequential)]
     private struct Account
     {

@@ -2,10 +2,11 @@ using Ha.Vrrp.Config;
 
 namespace Ha.Vrrp.Track;
 
-/// <summary>Which programs of a plan would not run on this host, and why: told before they are needed.</summary>
+/// <summary>Finds the check and notify scripts of a plan that would be refused on this host, so that the problem is
+/// reported before they are needed.</summary>
 public static class ScriptChecks
 {
-    /// <summary>A sentence for each.</summary>
+    /// <summary>Returns one message for each script that would be refused.</summary>
     public static IReadOnlyList<string> Of(VrrpPlan plan)
     {
         var calls = plan.Checks.Where(check => !check.Command.IsEmpty)

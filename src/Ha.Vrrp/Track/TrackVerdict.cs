@@ -2,23 +2,24 @@ using Ha.Vrrp.Config;
 
 namespace Ha.Vrrp.Track;
 
-/// <summary>What one check has found so far.</summary>
-/// <param name="IsGood">It counts as good.</param>
-/// <param name="InARow">So many results in a row say otherwise.</param>
-/// <param name="Value">Of a file: its number; else 0 for good and 1 for bad.</param>
+/// <summary>The state of one VRRP check.</summary>
+/// <param name="IsGood">True if the check currently counts as passing.</param>
+/// <param name="InARow">The number of consecutive results that contradict <paramref name="IsGood"/>.</param>
+/// <param name="Value">For a file check, the number in the file; otherwise 0.</param>
 public readonly record struct TrackState(bool IsGood, int InARow, int Value);
 
-/// <summary>How results become verdicts, and verdicts a router's fitness. Pure.</summary>
+/// <summary>Applies rise and fall thresholds to check results, and combines a router's checks into a fault count and a
+/// priority adjustment.</summary>
 public static class TrackVerdict
 {
-    // A file's number times its weight under this makes unfit, as with keepalived.
+    // As in keepalived, a file check is a fault if its value times its weight is below this.
     private const int FaultUnder = -253;
 
-    /// <summary>One more result.</summary>
-    /// <param name="check">The check.</param>
-    /// <param name="state">What was; null before the first result, which counts at once.</param>
-    /// <param name="isGood">The result.</param>
-    /// <param name="value">The number of a file.</param>
+    /// <summary>Returns a check's state after one more result.</summary>
+    /// <param name="check">The check's configuration.</param>
+    /// <param name="state">The previous state; null before the first result, which takes effect immediately.</param>
+    /// <param name="isGood">True if the check passed.</param>
+    /// <param name="value">For a file check, the number in the file.</param>
     public static TrackState Take(VrrpCheck check, TrackState? state, bool isGood, int value)
     {
         if (state is not { } before)
@@ -37,8 +38,8 @@ public static class TrackVerdict
             : before with { InARow = before.InARow + 1, Value = value };
     }
 
-    /// <summary>What the checks of a router say together.</summary>
-    /// <returns>How many make it unfit, and what they add to its priority.</returns>
+    /// <summary>Combines the checks of one router.</summary>
+    /// <returns>The number of checks that cause a fault, and the total priority adjustment.</returns>
     public static (int Faults, int Weight) Sum(IEnumerable<(VrrpCheck Check, TrackState State)> checks)
     {
         var faults = 0;

@@ -8,8 +8,8 @@ using Ha.Vrrp.Network;
 
 namespace Ha.Vrrp.Track;
 
-/// <summary>Runs the checks of a plan beside the real-time threads, and tells them what follows. A check that hangs
-/// delays itself alone.</summary>
+/// <summary>Runs a plan's checks (scripts, interfaces, processes and files) outside the real-time threads and reports
+/// the results for each router. A check that hangs does not delay the others.</summary>
 public sealed class TrackWatch : IAsyncDisposable
 {
     private const uint LinkGroup = 1;
@@ -25,17 +25,17 @@ public sealed class TrackWatch : IAsyncDisposable
     private readonly List<Task> _running = [];
     private readonly Dictionary<string, int> _processes = new(StringComparer.Ordinal);
 
-    /// <summary>Prepares it.</summary>
-    /// <param name="plan">The plan.</param>
-    /// <param name="tell">Called with a router, its faults and its weight.</param>
-    /// <param name="log">What should be read.</param>
+    /// <summary>Prepares the checks without running them.</summary>
+    /// <param name="plan">The routers and their checks.</param>
+    /// <param name="tell">Called with a router's index, its fault count and its priority adjustment.</param>
+    /// <param name="log">Writes a log message.</param>
     public TrackWatch(VrrpPlan plan, Action<int, int, int> tell, Action<string> log)
     {
         (_plan, _tell, _log) = (plan, tell, log);
         _states = new TrackState?[plan.Checks.Count];
     }
 
-    /// <summary>What the checks found, in their order; null for one that has no result yet.</summary>
+    /// <summary>The state of each check, in plan order; null for a check that has no result yet.</summary>
     public IReadOnlyList<TrackState?> States
     {
         get
@@ -47,7 +47,8 @@ public sealed class TrackWatch : IAsyncDisposable
         }
     }
 
-    /// <summary>Runs every check once: so a member that is unfit never becomes active at its start.</summary>
+    /// <summary>Runs every check once and reports the results, so that a failing member never becomes active at
+    /// startup.</summary>
     public async Task First()
     {
         await Task.WhenAll(Enumerable.Range(0, _plan.Checks.Count).Select(Look)).ConfigureAwait(false);
@@ -57,7 +58,7 @@ public sealed class TrackWatch : IAsyncDisposable
         }
     }
 
-    /// <summary>Goes on until it is disposed of.</summary>
+    /// <summary>Starts running the checks in the background until this object is disposed.</summary>
     public void Start()
     {
         for (var check = 0; check < _plan.Checks.Count; check++)
@@ -95,11 +96,11 @@ public sealed class TrackWatch : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // The end.
+            // Disposed; stop repeating.
         }
     }
 
-    // The kernel says when a link changes; what it is then is read from it.
+    // A netlink notification only triggers the check. The link state itself is then read from sysfs.
     private void WatchLinks()
     {
         using var netlink = new NetlinkSocket(LinkGroup);
@@ -232,7 +233,7 @@ public sealed class TrackWatch : IAsyncDisposable
         }
     }
 
-    // The kernel keeps 15 letters of a name.
+    // The kernel truncates comm to 15 characters, so take a longer name from the command line.
     private static string NameOf(int pid)
     {
         try
@@ -247,7 +248,7 @@ public sealed class TrackWatch : IAsyncDisposable
         }
     }
 
-    // Whoever writes it may put anything there, or a pipe in its place: nothing is waited for.
+    // The file may contain anything or be replaced by a FIFO, so the read is limited in size and never blocks.
     private static int? NumberOf(string file) =>
         RegularFile.Read(file, MostBytesOfNumber, out var read).Length == 0
         && int.TryParse(

@@ -4,10 +4,10 @@ using Ha.InformationBase.Xml.Import;
 
 namespace Ha.InformationBase.ConfigFile.Tables;
 
-/// <summary>A kind of constraint: what <see cref="ConstraintSection"/> needs to know of it.</summary>
-/// <param name="name">Where it stands in the section of a cluster file.</param>
-/// <param name="element">Its element in XML.</param>
-/// <param name="meaning">What such constraints say together.</param>
+/// <summary>Reads, writes and imports one kind of constraint on behalf of <see cref="ConstraintSection"/>.</summary>
+/// <param name="name">The kind's key in the constraints section of the configuration file.</param>
+/// <param name="element">The kind's XML element name.</param>
+/// <param name="meaning">The kind's description for the reference.</param>
 internal abstract class ConstraintKind(string name, string element, string meaning)
 {
     public string Name => name;
@@ -20,13 +20,12 @@ internal abstract class ConstraintKind(string name, string element, string meani
 
     public abstract bool Has(Constraint constraint);
 
-    /// <summary>Names of resources in it.</summary>
+    /// <summary>Returns the IDs of the resources that the constraint refers to.</summary>
     public abstract IEnumerable<string> NamesIn(Constraint constraint);
 
-    /// <summary>Its rules.</summary>
     public abstract IEnumerable<Rule> RulesIn(Constraint constraint);
 
-    /// <summary>True where it lacks a resource, and has no sets.</summary>
+    /// <summary>True if a required resource is missing and the constraint has no resource sets.</summary>
     public abstract bool IsAboutNothing(Constraint constraint);
 
     public abstract Constraint Read(string id, FileScope body);
@@ -37,17 +36,17 @@ internal abstract class ConstraintKind(string name, string element, string meani
 
     public abstract void Write(CibOutput output, Constraint constraint);
 
-    /// <summary>A constraint that was read from XML as a cluster file says it; null, with a sentence, where it cannot.
-    /// </summary>
+    /// <summary>Converts a constraint read from CIB XML to its configuration file form. Returns null and the reason if
+    /// the file cannot express it.</summary>
     public abstract (Constraint? Constraint, string Problem) Import(Constraint constraint, ImportedNames names);
 }
 
-/// <summary>The same, by its table.</summary>
-/// <param name="name">Where it stands in the section of a cluster file.</param>
-/// <param name="element">Its element in XML.</param>
-/// <param name="meaning">What such constraints say together.</param>
-/// <param name="start">One with its id alone.</param>
-/// <param name="table">Its keys.</param>
+/// <summary>A kind of constraint that is defined by a table of keys.</summary>
+/// <param name="name">The kind's key in the constraints section of the configuration file.</param>
+/// <param name="element">The kind's XML element name.</param>
+/// <param name="meaning">The kind's description for the reference.</param>
+/// <param name="start">Creates an empty constraint from an ID and a source position.</param>
+/// <param name="table">The constraint's keys.</param>
 internal sealed class ConstraintKind<T>(
     string name, string element, string meaning, Func<string, Origin, T> start, ElementTable<T> table)
     : ConstraintKind(name, element, meaning)
@@ -59,17 +58,19 @@ internal sealed class ConstraintKind<T>(
     private readonly ElementKey<T>[] _sets = [.. KeysOf<SetsForm>(table)];
     private readonly ElementKey<T>[] _rules = [.. KeysOf<RulesForm>(table)];
 
-    /// <summary>Looks at one that was read from a cluster file, and gives it the defaults that depend on more than one
-    /// key.</summary>
+    /// <summary>Validates a constraint read from a configuration file, and applies the defaults that depend on several
+    /// keys.</summary>
     public Func<FileScope, T, T> AfterReading { get; init; } = static (_, one) => one;
 
-    /// <summary>True where resources that are named beside sets have no effect: an import leaves them out.</summary>
+    /// <summary>True if resource sets override individually named resources, in which case an import drops those
+    /// names.</summary>
     public bool AreSetsAlone { get; init; }
 
-    /// <summary>Why one of a CIB cannot be imported, whatever its values are; empty where it can.</summary>
+    /// <summary>Returns the reason why a CIB constraint cannot be imported, beyond the checks of its individual values;
+    /// empty if it can be.</summary>
     public Func<T, string> Refusal { get; init; } = static _ => "";
 
-    /// <summary>Gives one that was imported the defaults that depend on more than one key.</summary>
+    /// <summary>Applies the defaults that depend on several keys to an imported constraint.</summary>
     public Func<T, T> AfterImport { get; init; } = static one => one;
 
     public override SchemaSection Section => table.Section;

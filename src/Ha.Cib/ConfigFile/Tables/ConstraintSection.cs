@@ -5,27 +5,28 @@ using Ha.InformationBase.Xml.Import;
 
 namespace Ha.InformationBase.ConfigFile.Tables;
 
-/// <summary>The constraints of a configuration in both of its forms, whatever kinds of them there are.</summary>
-/// <param name="kinds">The kinds, in the order of a cluster file.</param>
+/// <summary>Reads and writes the constraints section in both formats, HOCON and CIB XML, by dispatching to each kind of
+/// constraint.</summary>
+/// <param name="kinds">The kinds of constraint, in configuration file order.</param>
 internal sealed class ConstraintSection(IReadOnlyList<ConstraintKind> kinds)
 {
     private static readonly ConstraintSection s_known = new(ConstraintTables.All);
     private static readonly AsyncLocal<ConstraintSection?> s_trial = new();
 
-    /// <summary>With the kinds that there are.</summary>
+    /// <summary>The instance with all registered kinds of constraint.</summary>
     public static ConstraintSection Known => s_trial.Value ?? s_known;
 
-    /// <summary>What the reference says, kind by kind.</summary>
+    /// <summary>The schema for reference.conf: the constraints section, followed by each kind.</summary>
     public IEnumerable<SchemaSection> Sections => kinds.Select(kind => kind.Section).Prepend(Whole);
 
     private SchemaSection Whole { get; } = new(
         "constraints", "Where, together with what, and in which order", [.. kinds.Select(kind => kind.Definition)]);
 
-    /// <summary>Adds a kind for all that its caller calls from now on: how a test has one of its own.</summary>
+    /// <summary>Registers an extra kind of constraint for the current async flow. For tests only.</summary>
     public static void Try(ConstraintKind trial) =>
         s_trial.Value = new ConstraintSection([.. ConstraintTables.All, trial]);
 
-    /// <summary>Reads the section of a cluster file.</summary>
+    /// <summary>Reads the constraints section of a cluster configuration file.</summary>
     public IEnumerable<Constraint> Read(FileScope file)
     {
         if (file.Object("constraints") is not { } section)
@@ -39,12 +40,12 @@ internal sealed class ConstraintSection(IReadOnlyList<ConstraintKind> kinds)
         return all;
     }
 
-    /// <summary>The section as a cluster file has it.</summary>
+    /// <summary>Builds the constraints section of a cluster configuration file.</summary>
     public TreeFields Write(ValueList<Constraint> constraints) =>
         kinds.Aggregate(new TreeFields(), (section, kind) =>
             section.Objects(kind.Name, constraints.Where(kind.Has), one => one.Id, kind.Write));
 
-    /// <summary>Reads the section of a CIB, in document order.</summary>
+    /// <summary>Reads the constraints element of CIB XML, in document order.</summary>
     public ValueList<Constraint> Read(CibScope scope, CibElement? section)
     {
         var constraints = new List<Constraint>();
@@ -63,7 +64,7 @@ internal sealed class ConstraintSection(IReadOnlyList<ConstraintKind> kinds)
         return constraints.ToValueList();
     }
 
-    /// <summary>Writes the constraints of a CIB, in their order.</summary>
+    /// <summary>Writes the constraints as CIB XML, in the given order.</summary>
     public void Write(CibOutput output, ValueList<Constraint> constraints)
     {
         foreach (var constraint in constraints)
@@ -72,10 +73,10 @@ internal sealed class ConstraintSection(IReadOnlyList<ConstraintKind> kinds)
         }
     }
 
-    /// <summary>Says which constraints of a CIB are about nothing that there is.</summary>
-    /// <param name="constraints">The constraints.</param>
-    /// <param name="known">Ids of resources, templates and tags.</param>
-    /// <param name="diagnostics">Takes a warning for each.</param>
+    /// <summary>Warns about CIB constraints that refer to unknown resources or to none.</summary>
+    /// <param name="constraints">The constraints to check.</param>
+    /// <param name="known">The IDs of all resources, templates and tags.</param>
+    /// <param name="diagnostics">Receives the warnings.</param>
     public void Check(ValueList<Constraint> constraints, HashSet<string> known, DiagnosticList diagnostics)
     {
         var unknown = 0;
@@ -85,7 +86,7 @@ internal sealed class ConstraintSection(IReadOnlyList<ConstraintKind> kinds)
             var kind = KindOf(constraint);
             foreach (var name in kind.NamesIn(constraint))
             {
-                // Looking for what was meant takes long: not for more than are reported.
+                // Computing a spelling suggestion is expensive, so skip it once the diagnostic limit is reached.
                 if (!known.Contains(name) && ++unknown <= Diagnostic.Limit)
                 {
                     diagnostics.Warning("HA4061", at,
@@ -101,8 +102,8 @@ internal sealed class ConstraintSection(IReadOnlyList<ConstraintKind> kinds)
         }
     }
 
-    /// <summary>Constraints of a CIB as a cluster file can say them. What it cannot say is left out and noted.
-    /// </summary>
+    /// <summary>Converts CIB constraints to their configuration file form. Constraints that the file cannot express are
+    /// dropped with a note.</summary>
     public ValueList<Constraint> Import(ValueList<Constraint> constraints, ImportedNames names, ImportNotes notes)
     {
         var kept = new List<Constraint>();
@@ -122,10 +123,9 @@ internal sealed class ConstraintSection(IReadOnlyList<ConstraintKind> kinds)
         return InOrder(kept);
     }
 
-    /// <summary>The order of a cluster file, by kind.</summary>
+    /// <summary>Sorts constraints by kind, in configuration file order.</summary>
     public ValueList<Constraint> InOrder(IReadOnlyList<Constraint> all) =>
         kinds.SelectMany(kind => all.Where(kind.Has)).ToValueList();
 
-    /// <summary>What knows the constraint.</summary>
     public ConstraintKind KindOf(Constraint constraint) => kinds.First(kind => kind.Has(constraint));
 }

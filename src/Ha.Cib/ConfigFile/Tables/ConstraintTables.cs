@@ -2,8 +2,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile.Tables;
 
-/// <summary>Every kind of constraint with all its keys, which are Pacemaker's attributes. Nothing else needs to be told
-/// how one is read, written, described, checked or imported.</summary>
+/// <summary>Defines every kind of constraint and its keys, which are named after Pacemaker's XML attributes. Reading,
+/// writing, validating, importing and the reference text are all driven by these tables.</summary>
 internal static class ConstraintTables
 {
     private static readonly ValueList<string> s_actions = ["start", "stop", "promote", "demote"];
@@ -16,7 +16,7 @@ internal static class ConstraintTables
     private static readonly RulesForm s_lifetime = new("lifetime");
     private static readonly WordForm s_orderedAction = new(s_actions, "action in an order", StringComparison.Ordinal);
 
-    /// <summary>A set inside of a constraint.</summary>
+    /// <summary>The keys of a resource set inside a constraint.</summary>
     public static ElementTable<ResourceSet> ResourceSet { get; } =
         new ElementTable<ResourceSet>("constraints.KIND.ID.sets[]", "A set of resources")
             .Also("id", "Its id; derived where not set")
@@ -95,7 +95,7 @@ internal static class ConstraintTables
     {
         AreSetsAlone = true,
 
-        // What nobody wrote means two things.
+        // The default score differs: INFINITY in a configuration file, but 0 in Pacemaker's XML.
         AfterReading = (_, one) => one with { Score = one.Score ?? "INFINITY" },
         AfterImport = one => one with { Score = one.Score ?? "0" },
     };
@@ -149,7 +149,7 @@ internal static class ConstraintTables
         AreSetsAlone = true,
     };
 
-    /// <summary>All kinds, in the order of a cluster file.</summary>
+    /// <summary>All kinds of constraint, in configuration file order.</summary>
     public static IReadOnlyList<ConstraintKind> All { get; } = [s_location, s_colocation, s_order, s_ticket];
 
     private static LocationConstraint NodeOrRules(FileScope body, LocationConstraint one)
@@ -167,7 +167,8 @@ internal static class ConstraintTables
         return one.Node is null ? one : one with { Score = one.Score ?? "0" };
     }
 
-    // An unknown kind counts as Mandatory, and a score of old as optional where it is zero.
+    // An unknown kind is treated as Mandatory (null). Without a kind, the legacy score attribute means Optional if it
+    // is zero.
     private static string? KindOf(OrderConstraint one) =>
         one.Kind is { } kind ? s_kinds.FirstOrDefault(word => word.Equals(kind, StringComparison.OrdinalIgnoreCase))
         : one.Score is not null && Score.TryParse(one.Score, out var score) && score == Score.Zero ? "Optional"

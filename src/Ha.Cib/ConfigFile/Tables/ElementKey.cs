@@ -3,17 +3,18 @@ using Ha.InformationBase.Xml.Import;
 
 namespace Ha.InformationBase.ConfigFile.Tables;
 
-/// <summary>A line of an <see cref="ElementTable{T}"/>.</summary>
+/// <summary>One key of an <see cref="ElementTable{T}"/>: reads and writes a single property of the element in HOCON and
+/// in CIB XML.</summary>
 internal abstract class ElementKey<T>(string name, ValueForm form)
 {
     public string Name => name;
 
     public ValueForm Form => form;
 
-    /// <summary>True for what no cluster file has.</summary>
+    /// <summary>True for a legacy XML attribute that has no configuration file equivalent.</summary>
     public bool IsOld { get; init; }
 
-    /// <summary>Why an element with it cannot be imported; empty where it can.</summary>
+    /// <summary>The reason why an element that sets this key cannot be imported; empty if it can be.</summary>
     public string Refusal { get; init; } = "";
 
     public abstract bool IsSet(T element);
@@ -33,7 +34,8 @@ internal abstract class ElementKey<T>(string name, ValueForm form)
     public abstract (T Element, string Problem) Import(T element, string owner, ImportedNames names);
 }
 
-/// <summary>The same, with its kind of value.</summary>
+/// <summary>An <see cref="ElementKey{T}"/> with a typed value, accessed through a getter and a setter
+/// delegate.</summary>
 internal sealed class ElementKey<T, TValue>(
     string name, ValueForm<TValue> form, Func<T, TValue> get, Func<T, TValue, T> set) : ElementKey<T>(name, form)
 {
@@ -60,6 +62,6 @@ internal sealed class ElementKey<T, TValue>(
         return (set(element, value), problem);
     }
 
-    // A record is copied for each value: not for those that are not there.
+    // Each set copies the record, so skip values that are not set.
     private T With(T element, TValue value) => form.IsSet(value) ? set(element, value) : element;
 }

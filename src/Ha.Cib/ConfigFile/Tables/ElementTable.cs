@@ -3,10 +3,11 @@ using Ha.InformationBase.Xml.Import;
 
 namespace Ha.InformationBase.ConfigFile.Tables;
 
-/// <summary>The keys of a kind of element, each said once: from this table it is read and written as a part of a
-/// cluster file and of Pacemaker's XML, described in reference.conf, and imported.</summary>
-/// <param name="path">Where it stands in a cluster file; words in capitals are names to choose.</param>
-/// <param name="meaning">In a sentence.</param>
+/// <summary>Declares the keys of one kind of element. The table drives reading and writing the element in HOCON and in
+/// Pacemaker's XML, importing it, and describing it in reference.conf.</summary>
+/// <param name="path">The element's key path in the configuration file; uppercase parts are placeholders for
+/// user-chosen names.</param>
+/// <param name="meaning">A one-sentence description for the reference.</param>
 internal sealed class ElementTable<T>(string path, string meaning)
 {
     private readonly List<PropertyDefinition> _definitions = [];
@@ -15,20 +16,20 @@ internal sealed class ElementTable<T>(string path, string meaning)
     private string[]? _attributes;
     private string[]? _children;
 
-    /// <summary>All keys, in the order of a cluster file.</summary>
+    /// <summary>All keys, in configuration file order.</summary>
     public IReadOnlyList<ElementKey<T>> Keys => _keys;
 
-    /// <summary>What the reference says.</summary>
+    /// <summary>The element's schema, for reference.conf and for rejecting unknown keys.</summary>
     public SchemaSection Section => field ??= new SchemaSection(path, meaning, _definitions);
 
-    /// <summary>A key that both forms have.</summary>
-    /// <param name="name">Its name, the same in both.</param>
-    /// <param name="form">Its kind of value.</param>
-    /// <param name="meaning">In a few words.</param>
-    /// <param name="get">Takes it out of the element.</param>
-    /// <param name="set">The element with it.</param>
-    /// <param name="value">What holds where it is not said; empty for nothing.</param>
-    /// <param name="before">The key before which it stands in XML, where the order is another one there.</param>
+    /// <summary>Adds a key that exists in both HOCON and XML.</summary>
+    /// <param name="name">The key's name in both formats.</param>
+    /// <param name="form">How the value is read and written.</param>
+    /// <param name="meaning">A short description for the reference.</param>
+    /// <param name="get">Gets the value from the element.</param>
+    /// <param name="set">Returns a copy of the element with the value set.</param>
+    /// <param name="value">The default to show in the reference; empty for none.</param>
+    /// <param name="before">The key that this key precedes in XML, if the XML order differs from the table's.</param>
     public ElementTable<T> Key<TValue>(
         string name, ValueForm<TValue> form, string meaning, Func<T, TValue> get, Func<T, TValue, T> set,
         string value = "", string before = "")
@@ -37,24 +38,24 @@ internal sealed class ElementTable<T>(string path, string meaning)
         return Add(new ElementKey<T, TValue>(name, form, get, set), before);
     }
 
-    /// <summary>A key of cluster files that whoever reads and writes the element looks after himself.</summary>
+    /// <summary>Adds a configuration file key to the schema only. The caller reads and writes its value.</summary>
     public ElementTable<T> Also(string name, string meaning, ValueKind kind = ValueKind.Text)
     {
         _definitions.Add(new PropertyDefinition(name, kind, "", meaning));
         return this;
     }
 
-    /// <summary>An attribute of old configurations, which no cluster file has.</summary>
-    /// <param name="name">Its name.</param>
-    /// <param name="form">Its kind of value.</param>
-    /// <param name="refusal">Why an element with it cannot be imported; empty where it can.</param>
-    /// <param name="get">Takes it out of the element.</param>
-    /// <param name="set">The element with it.</param>
+    /// <summary>Adds a legacy XML attribute that has no configuration file equivalent.</summary>
+    /// <param name="name">The attribute's name.</param>
+    /// <param name="form">How the value is read and written.</param>
+    /// <param name="refusal">The reason why an element that sets it cannot be imported; empty if it can be.</param>
+    /// <param name="get">Gets the value from the element.</param>
+    /// <param name="set">Returns a copy of the element with the value set.</param>
     public ElementTable<T> Old<TValue>(
         string name, ValueForm<TValue> form, string refusal, Func<T, TValue> get, Func<T, TValue, T> set) =>
         Add(new ElementKey<T, TValue>(name, form, get, set) { IsOld = true, Refusal = refusal }, "");
 
-    /// <summary>Reads all keys of an object, and names those that it should not have.</summary>
+    /// <summary>Reads all keys from a HOCON object and reports unknown keys as errors.</summary>
     public T Read(FileScope body, T start, string owner = "")
     {
         var element = _keys.Where(key => !key.IsOld).Aggregate(start, (one, key) => key.Read(body, one, owner));
@@ -62,7 +63,7 @@ internal sealed class ElementTable<T>(string path, string meaning)
         return element;
     }
 
-    /// <summary>Adds the keys to an object of a cluster file.</summary>
+    /// <summary>Adds the element's keys to a HOCON object.</summary>
     public TreeFields Write(TreeFields fields, T element, string owner = "")
     {
         foreach (var key in _keys.Where(key => !key.IsOld))
@@ -73,10 +74,10 @@ internal sealed class ElementTable<T>(string path, string meaning)
         return fields;
     }
 
-    /// <summary>Reads attributes and children, and names those that it should not have.</summary>
-    /// <param name="scope">Takes them.</param>
-    /// <param name="written">The element in XML.</param>
-    /// <param name="start">The element with what is not in the table.</param>
+    /// <summary>Reads the attributes and children of an XML element and warns about unknown ones.</summary>
+    /// <param name="scope">Receives the warnings.</param>
+    /// <param name="written">The XML element.</param>
+    /// <param name="start">Creates the element with the properties that the table does not cover.</param>
     public T Read(CibScope scope, CibElement written, Func<T> start)
     {
         _attributes ??= [.. _inXml.Where(key => key.Form.Child.Length == 0).Select(key => key.Name)];
@@ -96,7 +97,7 @@ internal sealed class ElementTable<T>(string path, string meaning)
         return element;
     }
 
-    /// <summary>Writes attributes, then children, into an element that is open.</summary>
+    /// <summary>Writes the attributes, then the children, into the currently open XML element.</summary>
     public void Write(CibOutput output, T element, string owner)
     {
         foreach (var key in _inXml)
@@ -105,8 +106,9 @@ internal sealed class ElementTable<T>(string path, string meaning)
         }
     }
 
-    /// <summary>An element that was read from XML as a cluster file says it.</summary>
-    /// <returns>With a sentence about the first value that cannot be said; such values are gone.</returns>
+    /// <summary>Converts an element read from XML to its configuration file form.</summary>
+    /// <returns>The element without the values that the file cannot express, and the reason for the first such value
+    /// (empty if there is none).</returns>
     public (T Element, string Problem) Import(T element, string owner, ImportedNames names)
     {
         var problem = _keys.FirstOrDefault(key => key.Refusal.Length > 0 && key.IsSet(element))?.Refusal ?? "";
@@ -121,7 +123,7 @@ internal sealed class ElementTable<T>(string path, string meaning)
 
     private ElementTable<T> Add(ElementKey<T> key, string before)
     {
-        // XML has attributes before children.
+        // In XML, attributes must be written before child elements.
         var place = _inXml.FindIndex(other => before.Length > 0
             ? other.Name == before
             : key.Form.Child.Length == 0 && other.Form.Child.Length > 0);

@@ -4,9 +4,10 @@ using Ha.InformationBase.Xml.Import;
 
 namespace Ha.InformationBase.ConfigFile.Tables;
 
-/// <summary>The resource or tag that a constraint is about, unless it has sets.</summary>
-/// <param name="fix">What to write, for whoever wrote neither.</param>
-/// <param name="instead">The key that may stand for it; empty for none.</param>
+/// <summary>The value form for the resource or tag that a constraint applies to. The value is required unless the
+/// constraint has resource sets.</summary>
+/// <param name="fix">The fix to suggest if both the value and the sets are missing.</param>
+/// <param name="instead">An alternative key that may be set instead; empty for none.</param>
 internal sealed class TargetForm(string fix, string instead = "") : TextForm
 {
     public string Fix => fix;
@@ -16,8 +17,8 @@ internal sealed class TargetForm(string fix, string instead = "") : TextForm
     public override string? Read(FileScope body, string name, string owner) => body.Name(name, NameKind.Resource);
 }
 
-/// <summary>Resources and tags, in elements of their own.</summary>
-/// <param name="child">Name of such an element.</param>
+/// <summary>The value form for a list of resource or tag IDs, each of which is a child element in XML.</summary>
+/// <param name="child">The name of those child elements.</param>
 internal sealed class MembersForm(string child) : ValueForm<ValueList<string>>
 {
     public override ValueKind Kind => ValueKind.List;
@@ -44,7 +45,7 @@ internal sealed class MembersForm(string child) : ValueForm<ValueList<string>>
     }
 }
 
-/// <summary>Sets of resources.</summary>
+/// <summary>The value form for the resource sets of a constraint.</summary>
 internal sealed class SetsForm(ElementTable<ResourceSet> table) : ValueForm<ValueList<ResourceSet>>
 {
     public override ValueKind Kind => ValueKind.List;
@@ -98,7 +99,7 @@ internal sealed class SetsForm(ElementTable<ResourceSet> table) : ValueForm<Valu
         }
     }
 
-    /// <summary>What is odd in a set counts as not said, as in Pacemaker.</summary>
+    /// <summary>Imports the sets. As in Pacemaker, an invalid attribute of a set is treated as unset.</summary>
     public override (ValueList<ResourceSet> Value, string Problem) Import(
         ValueList<ResourceSet> value, string owner, ImportedNames names) =>
         value.Any(set => set.Members.IsEmpty)

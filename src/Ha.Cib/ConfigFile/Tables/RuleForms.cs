@@ -4,9 +4,10 @@ using Ha.InformationBase.Xml.Import;
 
 namespace Ha.InformationBase.ConfigFile.Tables;
 
-/// <summary>Rules, in elements of their own or in one that stands around them.</summary>
-/// <param name="child">Name of the element that is the rule, or has it.</param>
-/// <param name="single">The key of a cluster file that takes one rule without a list; empty for none.</param>
+/// <summary>The value form for a list of rules. In XML the rules are either direct children or wrapped in another
+/// element.</summary>
+/// <param name="child">The name of the XML child: "rule", or the wrapper element.</param>
+/// <param name="single">The configuration file key that takes a single rule instead of a list; empty for none.</param>
 internal sealed class RulesForm(string child, string single = "") : ValueForm<ValueList<Rule>>
 {
     private const string RuleElement = "rule";
@@ -51,7 +52,7 @@ internal sealed class RulesForm(string child, string single = "") : ValueForm<Va
             : (default, "its rule cannot be said");
 }
 
-/// <summary>Whether one expression of a rule is enough.</summary>
+/// <summary>The value form for a rule's boolean-op. The value is true for "or" and false for "and".</summary>
 internal sealed class JoinForm : ValueForm<bool>
 {
     public override ValueKind Kind => ValueKind.Word;
@@ -82,16 +83,16 @@ internal sealed class JoinForm : ValueForm<bool>
     private static bool IsOr(string? text) => "or".Equals(text, StringComparison.OrdinalIgnoreCase);
 }
 
-/// <summary>A comparison, which XML must name.</summary>
+/// <summary>The value form for the comparison operator of an attribute expression, which is required in XML.</summary>
 internal sealed class ComparisonForm() : WordForm(All)
 {
-    /// <summary>All comparisons.</summary>
+    /// <summary>All comparison operators.</summary>
     public static readonly ValueList<string> All = ["lt", "gt", "lte", "gte", "eq", "ne", "defined", "not_defined"];
 
     public override string? Read(CibScope scope, CibElement element, string name) => scope.Required(element, name);
 }
 
-/// <summary>A length of time, kept as written.</summary>
+/// <summary>The value form for a duration, which is validated but stored as written.</summary>
 internal sealed class LengthForm : TextForm
 {
     public override ValueKind Kind => ValueKind.Duration;
@@ -109,10 +110,10 @@ internal sealed class LengthForm : TextForm
     }
 }
 
-/// <summary>Numbers and ranges of a date, by their units.</summary>
-/// <param name="child">The element that has them.</param>
-/// <param name="suffix">What its id ends with.</param>
-/// <param name="units">The units.</param>
+/// <summary>The value form for a date_spec or duration in a rule: a map from time units to numbers or ranges.</summary>
+/// <param name="child">The XML element that holds the values.</param>
+/// <param name="suffix">The suffix of that element's generated ID.</param>
+/// <param name="units">The allowed units.</param>
 internal sealed class UnitsForm(string child, string suffix, SchemaSection units) : ValueForm<ValueMap<string>?>
 {
     public override ValueKind Kind => ValueKind.Object;

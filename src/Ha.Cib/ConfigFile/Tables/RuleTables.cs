@@ -2,12 +2,13 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile.Tables;
 
-/// <summary>What rules are made of, with all keys, which are Pacemaker's attributes.</summary>
+/// <summary>Defines the keys of rules and their expressions, which are named after Pacemaker's XML
+/// attributes.</summary>
 internal static class RuleTables
 {
     private static readonly TextForm s_text = new();
 
-    /// <summary>A rule; it has expressions, too.</summary>
+    /// <summary>The keys of a rule. Its expressions are read and written separately.</summary>
     public static ElementTable<Rule> Rule { get; } =
         new ElementTable<Rule>("rule", "When or where something holds")
             .Also("id", "Its id")
@@ -21,7 +22,7 @@ internal static class RuleTables
             .Also("expressions", "Tests of attributes, dates, agents or operations, and rules; must be there",
                 ValueKind.List);
 
-    /// <summary>A test of a node attribute.</summary>
+    /// <summary>The keys of a node attribute expression.</summary>
     public static ElementTable<AttributeExpression> AttributeTest { get; } =
         new ElementTable<AttributeExpression>("expressions[] with attribute", "A test of a node attribute")
             .Also("id", "Its id")
@@ -38,7 +39,7 @@ internal static class RuleTables
                 "Where the value comes from",
                 one => one.ValueSource, (one, source) => one with { ValueSource = source }, "literal");
 
-    /// <summary>Ranges of a date.</summary>
+    /// <summary>The keys of a date-spec.</summary>
     public static SchemaSection Ranges { get; } = new("date-spec", "Ranges such as hours = \"9-16\"",
     [
         .. ((string[])["seconds", "minutes", "hours", "monthdays", "weekdays", "yeardays", "months", "weeks", "years",
@@ -46,14 +47,14 @@ internal static class RuleTables
             .Select(name => new PropertyDefinition(name, ValueKind.Text, "", "A number or a range")),
     ]);
 
-    /// <summary>A length of time in a rule.</summary>
+    /// <summary>The keys of a duration in a date expression.</summary>
     public static SchemaSection Length { get; } = new("duration", "A length of time in a rule",
     [
         .. ((string[])["seconds", "minutes", "hours", "days", "weeks", "months", "years"])
             .Select(name => new PropertyDefinition(name, ValueKind.Integer, "", "A number of them")),
     ]);
 
-    /// <summary>A test of the time.</summary>
+    /// <summary>The keys of a date expression.</summary>
     public static ElementTable<DateExpression> DateTest { get; } =
         new ElementTable<DateExpression>("expressions[] with start, end or date-spec", "A test of the time")
             .Also("id", "Its id")
@@ -67,7 +68,7 @@ internal static class RuleTables
             .Key("date-spec", new UnitsForm("date_spec", "spec", Ranges), "Ranges of hours, days and so on",
                 one => one.Specification, (one, ranges) => one with { Specification = ranges });
 
-    /// <summary>A test of a resource's agent.</summary>
+    /// <summary>The keys of a resource expression, which matches a resource's agent.</summary>
     public static ElementTable<ResourceExpression> AgentTest { get; } =
         new ElementTable<ResourceExpression>("expressions[] with class, provider or type", "A test of the agent")
             .Also("id", "Its id")
@@ -76,7 +77,7 @@ internal static class RuleTables
                 one => one.Provider, (one, name) => one with { Provider = name })
             .Key("type", s_text, "IPaddr2, ...", one => one.Type, (one, name) => one with { Type = name });
 
-    /// <summary>A test of an operation.</summary>
+    /// <summary>The keys of an operation expression.</summary>
     public static ElementTable<OperationExpression> OperationTest { get; } =
         new ElementTable<OperationExpression>("expressions[] with name", "A test of the operation")
             .Also("id", "Its id")
@@ -85,7 +86,7 @@ internal static class RuleTables
             .Key("interval", new LengthForm(), "Its interval",
                 one => one.Interval, (one, interval) => one with { Interval = interval });
 
-    /// <summary>What the reference says of all of them.</summary>
+    /// <summary>The schemas of rules and all expressions, for reference.conf.</summary>
     public static IEnumerable<SchemaSection> Sections =>
     [
         Rule.Section, AttributeTest.Section, DateTest.Section, Ranges, Length, AgentTest.Section, OperationTest.Section,

@@ -4,47 +4,49 @@ using Ha.InformationBase.Xml.Import;
 
 namespace Ha.InformationBase.ConfigFile.Tables;
 
-/// <summary>How a kind of value stands in a cluster file and in Pacemaker's XML.</summary>
+/// <summary>Describes how one kind of value is represented in the HOCON configuration file and in Pacemaker's
+/// XML.</summary>
 internal abstract class ValueForm
 {
-    /// <summary>What the reference calls it.</summary>
+    /// <summary>The value type shown in reference.conf.</summary>
     public virtual ValueKind Kind => ValueKind.Text;
 
-    /// <summary>The words that it may be; empty for any.</summary>
+    /// <summary>The allowed keywords; empty if any value is allowed.</summary>
     public virtual ValueList<string> Words => default;
 
-    /// <summary>Name of the elements that hold it in XML; empty where it is an attribute.</summary>
+    /// <summary>The name of the XML child elements that hold the value; empty if the value is an attribute.</summary>
     public virtual string Child => "";
 }
 
-/// <summary>The same, with both directions of both forms.</summary>
+/// <summary>A <see cref="ValueForm"/> that reads and writes a typed value in both HOCON and XML.</summary>
 internal abstract class ValueForm<TValue> : ValueForm
 {
-    /// <summary>False for what is not written at all.</summary>
+    /// <summary>False if the value is unset and therefore not written.</summary>
     public abstract bool IsSet(TValue value);
 
-    /// <summary>From a cluster file.</summary>
-    /// <param name="body">The object that has the key.</param>
+    /// <summary>Reads the value from a configuration file.</summary>
+    /// <param name="body">The object that contains the key.</param>
     /// <param name="name">The key.</param>
-    /// <param name="owner">Id of the element, for ids that follow from it.</param>
+    /// <param name="owner">The ID of the enclosing element, from which missing IDs are derived.</param>
     public abstract TValue Read(FileScope body, string name, string owner);
 
-    /// <summary>Into a cluster file.</summary>
+    /// <summary>Writes the value to a configuration file.</summary>
     public abstract void Write(TreeFields fields, string name, TValue value, string owner);
 
-    /// <summary>From XML.</summary>
+    /// <summary>Reads the value from XML.</summary>
     public abstract TValue Read(CibScope scope, CibElement element, string name);
 
-    /// <summary>Into XML.</summary>
+    /// <summary>Writes the value to XML.</summary>
     public abstract void Write(CibOutput output, string name, TValue value, string owner);
 
-    /// <summary>What was read from XML, as a cluster file says it.</summary>
-    /// <returns>With a sentence where it cannot be said: then there is no value.</returns>
+    /// <summary>Converts a value read from XML to its configuration file form.</summary>
+    /// <returns>The value and an empty string, or an unset value and the reason why the file cannot express
+    /// it.</returns>
     public virtual (TValue Value, string Problem) Import(TValue value, string owner, ImportedNames names) =>
         (value, "");
 }
 
-/// <summary>Any text.</summary>
+/// <summary>The value form for an arbitrary string.</summary>
 internal class TextForm : ValueForm<string?>
 {
     public override bool IsSet(string? value) => value is not null;
@@ -60,8 +62,8 @@ internal class TextForm : ValueForm<string?>
         output.Text(name, value);
 }
 
-/// <summary>Text that must be there.</summary>
-/// <param name="fix">What to write, for whoever did not.</param>
+/// <summary>The value form for a required string.</summary>
+/// <param name="fix">The fix to suggest if the value is missing.</param>
 internal sealed class RequiredForm(string fix) : TextForm
 {
     public override string? Read(FileScope body, string name, string owner) => body.Required(name, fix);
@@ -69,7 +71,7 @@ internal sealed class RequiredForm(string fix) : TextForm
     public override string? Read(CibScope scope, CibElement element, string name) => scope.Required(element, name);
 }
 
-/// <summary>Name of a node.</summary>
+/// <summary>The value form for the name of a configured node.</summary>
 internal sealed class NodeForm : TextForm
 {
     public override string? Read(FileScope body, string name, string owner) => body.Name(name, NameKind.Node);
@@ -78,11 +80,11 @@ internal sealed class NodeForm : TextForm
         names.IsNode(value!) ? (value, "") : (null, $"there is no node '{value}'");
 }
 
-/// <summary>One of several words.</summary>
-/// <param name="words">The words.</param>
-/// <param name="noun">What an import calls it when it refuses a word that is none of them; empty where it lets any pass.
-/// </param>
-/// <param name="comparison">How an import compares.</param>
+/// <summary>The value form for one keyword from a fixed list.</summary>
+/// <param name="words">The allowed keywords.</param>
+/// <param name="noun">The term for the value in the import error about an unknown keyword; empty if an import accepts
+/// any value.</param>
+/// <param name="comparison">How an import compares keywords.</param>
 internal class WordForm(
     ValueList<string> words, string noun = "", StringComparison comparison = StringComparison.OrdinalIgnoreCase)
     : TextForm
@@ -99,13 +101,13 @@ internal class WordForm(
         : (null, $"'{value}' is no {noun}");
 }
 
-/// <summary>A role; its old names are read, too.</summary>
+/// <summary>The value form for a resource role. The legacy names Master and Slave are also accepted.</summary>
 internal sealed class RoleForm() : WordForm(["Started", "Stopped", "Promoted", "Unpromoted"])
 {
-    /// <summary>The roles, with their old names.</summary>
+    /// <summary>All role names, including the legacy ones.</summary>
     public static readonly string[] All = ["Started", "Stopped", "Promoted", "Unpromoted", "Master", "Slave"];
 
-    /// <summary>The role that a word means, under its present name; null for none.</summary>
+    /// <summary>Returns the modern name of a role; null if the text is not a role.</summary>
     public static string? Of(string text) => ImportedValues.WordOf(text, All) switch
     {
         "Master" => "Promoted",
@@ -122,7 +124,7 @@ internal sealed class RoleForm() : WordForm(["Started", "Stopped", "Promoted", "
         Of(value!) is { } role ? (role, "") : (null, $"'{value}' is no role");
 }
 
-/// <summary>A score, kept as written.</summary>
+/// <summary>The value form for a score, which is validated but stored as written.</summary>
 internal sealed class ScoreForm : TextForm
 {
     public override ValueKind Kind => ValueKind.Score;
@@ -135,7 +137,7 @@ internal sealed class ScoreForm : TextForm
         Score.TryParse(value!, out _) ? (value, "") : (null, $"'{value}' is no score");
 }
 
-/// <summary>True or false; null where it is not said.</summary>
+/// <summary>The value form for a boolean; null means unset.</summary>
 internal sealed class FlagForm : ValueForm<bool?>
 {
     public override ValueKind Kind => ValueKind.Boolean;

@@ -5,25 +5,23 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml.Import;
 
-/// <summary>What becomes of an imported configuration in a cluster file of ours.</summary>
-/// <param name="Configuration">The configuration, in the form that a cluster file can say.</param>
-/// <param name="Notes">What could not be carried over, or has another form now: the place in the CIB and a sentence.
-/// </param>
-/// <param name="Text">The cluster file.</param>
-/// <param name="Problems">What the reader of cluster files still finds wrong with the text; empty when it is ready.
-/// </param>
+/// <summary>The result of importing a Pacemaker configuration.</summary>
+/// <param name="Configuration">The configuration, reduced to what a cluster configuration file can express.</param>
+/// <param name="Notes">What was dropped or changed, with its position in the CIB.</param>
+/// <param name="Text">The text of the cluster configuration file.</param>
+/// <param name="Problems">The errors found by reading that text back; empty if it is ready to use.</param>
 public sealed record ImportedCluster(
     Configuration Configuration, IReadOnlyList<Diagnostic> Notes, string Text, IReadOnlyList<Diagnostic> Problems);
 
-/// <summary>A Pacemaker configuration as a cluster file: old names become new ones, values get their one form, and what
-/// a cluster file cannot say is left out and noted.</summary>
+/// <summary>Converts a Pacemaker configuration to a cluster configuration file. Legacy names are updated, values are
+/// normalized, and anything that the file cannot express is dropped with a note.</summary>
 public static class CibImport
 {
-    // For information only: Pacemaker sets them itself.
+    // Informational properties that Pacemaker sets itself. They are not imported as options.
     private static readonly string[] s_information =
         ["dc-version", "cluster-infrastructure", "cluster-name", "last-lrm-refresh", "have-watchdog", "probe_complete"];
 
-    // Options of 1.1 that are defaults of resources and operations now.
+    // Pacemaker 1.1 cluster options that map to resource or operation defaults.
     private static readonly (string Option, string Meta)[] s_resourceDefaults =
         [("default-resource-stickiness", "resource-stickiness"), ("is-managed-default", "is-managed")];
 
@@ -31,8 +29,8 @@ public static class CibImport
         [("default-action-timeout", "timeout")];
 
     /// <summary>Converts a configuration.</summary>
-    /// <param name="original">As <see cref="CibXmlReader"/> gives it.</param>
-    /// <param name="agents">What agents find wrong with it; null where nobody asks them.</param>
+    /// <param name="original">The configuration as read by <see cref="CibXmlReader"/>.</param>
+    /// <param name="agents">Additional agent-specific checks; null for none.</param>
     public static ImportedCluster ToClusterFile(
         Configuration original, AgentFileRules? agents = null)
     {
@@ -65,7 +63,7 @@ public static class CibImport
         return new ImportedCluster(configuration, notes.All, text, problems);
     }
 
-    // A default that is there already wins over the old option.
+    // Moves the legacy options into the defaults. An explicit default takes precedence over a legacy option.
     private static Configuration WithDefaults(Configuration original) => original with
     {
         ResourceDefaults = Defaults(original, s_resourceDefaults).AddRange(original.ResourceDefaults),
@@ -86,7 +84,7 @@ public static class CibImport
         return values.Count == 0 ? default : [AttributeSet.Of("defaults-of-old", values)];
     }
 
-    /// <summary>Cluster options under the names of today.</summary>
+    /// <summary>Converts the cluster options, translating legacy names.</summary>
     internal static ValueList<AttributeSet> PropertiesOf(Configuration imported, ImportNotes notes)
     {
         var sets = imported.Properties.Select(set => set with
@@ -138,7 +136,8 @@ public static class CibImport
         return nodes.ToValueList();
     }
 
-    /// <summary>Tags, of resources alone.</summary>
+    /// <summary>Converts the tags, keeping only references to existing resources. Tags that become empty are
+    /// dropped.</summary>
     internal static ValueList<Tag> TagsOf(Configuration imported, ImportedNames names, ImportNotes notes)
     {
         var tags = new List<Tag>();
@@ -156,7 +155,8 @@ public static class CibImport
         return tags.ToValueList();
     }
 
-    /// <summary>The order of fencing, numbered as the lists of a cluster file are.</summary>
+    /// <summary>Converts the fencing levels and renumbers them as the lists of a configuration file are
+    /// numbered.</summary>
     internal static ValueList<FencingLevel> LevelsOf(Configuration imported, ImportedNames names, ImportNotes notes)
     {
         var levels = new List<FencingLevel>();
@@ -186,7 +186,7 @@ public static class CibImport
     }
 }
 
-/// <summary>The names that references can have.</summary>
+/// <summary>The names of the imported nodes, resources and tags, for checking references during an import.</summary>
 internal sealed record ImportedNames(ValueList<Node> Nodes, ResourcesAndTemplates Resources, ValueList<Tag> Tags)
 {
     private readonly HashSet<string> _nodes = Nodes.Select(node => node.Name).ToHashSet(StringComparer.Ordinal);
@@ -206,7 +206,7 @@ internal sealed record ImportedNames(ValueList<Node> Nodes, ResourcesAndTemplate
         IsResource(name) || Tags.Any(tag => tag.Id == name);
 }
 
-/// <summary>What is to be said about an import.</summary>
+/// <summary>Collects the warnings of an import about what was dropped or changed.</summary>
 internal sealed class ImportNotes
 {
     private readonly List<Diagnostic> _notes = [];

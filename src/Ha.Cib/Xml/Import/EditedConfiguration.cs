@@ -4,23 +4,23 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml.Import;
 
-/// <summary>A configuration of which somebody edited Pacemaker's XML, as cibadmin does: what was not touched stays the
-/// value that it is, and the rest is converted as an import does it.</summary>
+/// <summary>Applies an edit of the CIB XML, as made with cibadmin, to the current configuration. Unchanged elements
+/// keep their existing values, and changed ones are converted as in an import.</summary>
 public static class EditedConfiguration
 {
-    /// <summary>Stands for the file in the origin of what was changed so. Constraints with it outlive a new cluster
-    /// file.</summary>
+    /// <summary>The pseudo file name in the origin of elements changed with cibadmin. Constraints with this origin
+    /// survive applying a new configuration file.</summary>
     public const string Source = "cibadmin";
 
     private const string OrderNote = "HA4110";
 
-    /// <summary>The configuration after the edit.</summary>
-    /// <param name="present">As it is.</param>
-    /// <param name="edited">What the edited XML says.</param>
-    /// <param name="placeOf">Of an element with this id, directly in this section: where the same one stands among the
-    /// present ones; null for one that is new or changed. Of sections that are taken as a whole the id is empty, and
-    /// the place zero.</param>
-    /// <returns>Null, with a sentence, for what a cluster cannot have.</returns>
+    /// <summary>Returns the configuration after the edit.</summary>
+    /// <param name="present">The current configuration.</param>
+    /// <param name="edited">The configuration read from the edited XML.</param>
+    /// <param name="placeOf">Takes a section name and the ID of a direct child, and returns the index of the identical
+    /// element in the current section, or null if the element is new or changed. For sections that are compared as a
+    /// whole, the ID is empty and 0 means unchanged.</param>
+    /// <returns>The new configuration, or null and an error message if the edit is not supported.</returns>
     public static (Configuration? Configuration, string Problem) Of(
         Configuration present, Configuration edited, Func<string, string, int?> placeOf)
     {
@@ -57,9 +57,10 @@ public static class EditedConfiguration
         return problem is null ? (next, "") : (null, problem.Message);
     }
 
-    /// <summary>A new configuration with the constraints that cibadmin made in the present one, such as the one with
-    /// which DRBD keeps old data from being promoted: who applies a cluster file does not know of them. Where the file
-    /// has the id itself, or no longer has the resource, they go.</summary>
+    /// <summary>Returns <paramref name="next"/> plus the constraints that cibadmin created in
+    /// <paramref name="present"/>. The user who applies a configuration file does not know about these, such as DRBD's
+    /// constraint against promoting outdated data. A constraint is dropped if the new configuration has the same ID or
+    /// lacks the resource.</summary>
     public static Configuration WithMade(Configuration present, Configuration next)
     {
         var made = present.Constraints.Where(one => one.Origin.File == Source
@@ -74,7 +75,8 @@ public static class EditedConfiguration
         return next with { Constraints = ConstraintSection.Known.InOrder([.. next.Constraints, .. kept]) };
     }
 
-    /// <summary>Somebody made constraints with cibadmin, or may at any moment, as DRBD's handlers do.</summary>
+    /// <summary>True if the configuration has constraints created with cibadmin, or has a DRBD resource, whose handlers
+    /// can create one at any time.</summary>
     public static bool IsAtWork(Configuration present) =>
         present.Constraints.Any(one => one.Origin.File == Source)
         || present.Resources.SelectMany(ResourceTree.Of).Any(one => one is Primitive { Agent.Type: "drbd" });
@@ -88,7 +90,7 @@ public static class EditedConfiguration
     private static ResourcesAndTemplates ResourcesOf(
         Configuration present, Configuration edited, Func<string, string, int?> placeOf, ImportNotes notes)
     {
-        // Templates stand before the resources in the same section.
+        // In the resources section, templates come before resources, so resource indexes are offset.
         Resource? Old(string id) => placeOf("resources", id) is { } place && place >= present.Templates.Count
             ? present.Resources[place - present.Templates.Count] : null;
         var changed = edited.Resources.Where(one => Old(one.Id) is null).ToValueList();
@@ -97,7 +99,7 @@ public static class EditedConfiguration
         var all = edited.Resources.Select(one => Old(one.Id) ?? isNew.GetValueOrDefault(one.Id)).OfType<Resource>()
             .ToList();
 
-        // A fencing device that was written into a group stands for itself.
+        // A fence device inside a group or clone becomes a top-level resource.
         var moved = isNew.Values.Where(one => edited.Resources.All(other => other.Id != one.Id));
         return new ResourcesAndTemplates(
             ImportedResources.InOrder([.. all, .. moved]),
@@ -110,7 +112,7 @@ public static class EditedConfiguration
         Configuration present, Configuration edited, Func<string, string, int?> placeOf, ImportedNames names,
         ImportNotes notes)
     {
-        // All are converted, since one that nobody touched may have lost its resource.
+        // Convert all constraints, because the edit may have removed the resource of an unchanged one.
         var converted = ConstraintSection.Known.Import(edited.Constraints, names, notes)
             .ToDictionary(one => one.Id, StringComparer.Ordinal);
         return ConstraintSection.Known.InOrder([.. edited.Constraints.Where(one => converted.ContainsKey(one.Id))
@@ -120,7 +122,7 @@ public static class EditedConfiguration
 
     private static Resource Marked(Resource one) => one with { Origin = OriginOf(one.Id) };
 
-    // Lines of a text that nobody keeps say nothing.
+    // Replaces the source positions, which refer to XML text that is not stored.
     private static Constraint Marked(Constraint one) => one switch
     {
         LocationConstraint location => location with

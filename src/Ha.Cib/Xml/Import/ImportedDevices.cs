@@ -2,8 +2,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml.Import;
 
-/// <summary>Fencing devices of cluster-glue ("external/..."), which only Linux-HA's own daemon can run: the fence agent
-/// that does the same. Sources: the agents' descriptions of themselves.</summary>
+/// <summary>Maps cluster-glue STONITH plugins ("external/..."), which only the Linux-HA daemon can run, to equivalent
+/// fence agents. Based on the agents' metadata.</summary>
 internal static class ImportedDevices
 {
     private const string Glue = "external/";
@@ -23,8 +23,8 @@ internal static class ImportedDevices
         ["xen0"] = "fence_virsh",
     };
 
-    /// <summary>The device with an agent that runs here, where its parameters are the same; what is left to do is
-    /// noted.</summary>
+    /// <summary>Converts external/sbd to fence_sbd. Other plugins are left unchanged, because the parameters differ,
+    /// and a note tells the user what to do.</summary>
     public static Primitive Of(Primitive device, ImportNotes notes)
     {
         if (device.Agent?.Type is not { } type || !type.StartsWith(Glue, StringComparison.Ordinal))

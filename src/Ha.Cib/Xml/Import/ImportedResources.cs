@@ -4,11 +4,11 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml.Import;
 
-/// <summary>The resources of a cluster file.</summary>
+/// <summary>The top-level resources and the templates of a configuration.</summary>
 internal sealed record ResourcesAndTemplates(ValueList<Resource> Resources, ValueList<Template> Templates);
 
-/// <summary>Resources as a cluster file can say them: primitives, groups and clones in this order, then fencing
-/// devices.</summary>
+/// <summary>Converts imported resources to their configuration file form and order: primitives, groups, clones, and
+/// then fence devices.</summary>
 internal static class ImportedResources
 {
     private static readonly string[] s_classes = ["ocf", "systemd", "service", "lsb", "ha", "stonith"];
@@ -39,7 +39,8 @@ internal static class ImportedResources
                 .Select(template => TemplateOf(template, notes)).ToValueList());
     }
 
-    /// <summary>The order of a cluster file: by kind, fencing devices last.</summary>
+    /// <summary>Sorts resources into configuration file order: primitives, groups, clones, and then fence
+    /// devices.</summary>
     public static ValueList<Resource> InOrder(IReadOnlyList<Resource> all) =>
         all.Where(one => one is Primitive { IsFencingDevice: false })
             .Concat(all.Where(one => one is Group))
@@ -167,7 +168,7 @@ internal static class ImportedResources
                 return null;
             }
 
-            // Fencing devices have no templates in a cluster file.
+            // Fence devices cannot use templates in a configuration file, so the template is inlined.
             whole = template.Agent is { IsFencing: true }
                 ? template.Complete(primitive) with { TemplateId = null }
                 : primitive;
@@ -205,7 +206,8 @@ internal static class ImportedResources
         Operations = OperationsOf(template.Id, template.Operations, notes),
     };
 
-    // The list in the plain block is checked against the nodes.
+    // Removes unknown nodes from pcmk_host_list in the default parameter set, because the configuration file reader
+    // would reject them.
     private static ValueList<AttributeSet> WithKnownHosts(
         Primitive device, ValueList<AttributeSet> parameters, ValueList<Node> nodes, ImportNotes notes)
     {
@@ -270,7 +272,8 @@ internal static class ImportedResources
         return kept.ToValueList();
     }
 
-    // In a cluster file all settings of an operation stand beside each other.
+    // A configuration file has one flat list of settings for each operation, so the meta and instance attribute sets
+    // are merged into it.
     private static ValueMap<string> WithBlocks(string owner, OperationDefinition operation, ImportNotes notes)
     {
         var all = operation.Attributes;

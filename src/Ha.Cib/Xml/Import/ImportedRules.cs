@@ -3,10 +3,10 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml.Import;
 
-/// <summary>Rules as a cluster file can say them.</summary>
+/// <summary>Converts imported rules to their configuration file form.</summary>
 internal static class ImportedRules
 {
-    /// <summary>True where a cluster file can say the rule.</summary>
+    /// <summary>True if a configuration file can express the rule.</summary>
     public static bool IsSayable(Rule rule) => !rule.Expressions.IsEmpty
         && (rule.Score is null || Score.TryParse(rule.Score, out _))
         && (rule.Role is null || RoleForm.Of(rule.Role) is not null)
@@ -20,7 +20,7 @@ internal static class ImportedRules
             _ => true,
         });
 
-    /// <summary>A rule with its words in the one form that they have.</summary>
+    /// <summary>Returns the rule with its keywords, roles and intervals in canonical form.</summary>
     public static Rule Sayable(Rule rule) => rule with
     {
         Role = rule.Role is null ? null : RoleForm.Of(rule.Role),

@@ -5,15 +5,16 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml.Import;
 
-/// <summary>Names and values in the one form that a cluster file has for them.</summary>
+/// <summary>Converts imported attribute names and values to their canonical configuration file form.</summary>
 internal static class ImportedValues
 {
-    /// <summary>Blocks whose names and values a cluster file can say.</summary>
-    /// <param name="sets">As imported.</param>
-    /// <param name="catalog">The names that there are; null for any.</param>
-    /// <param name="plainId">Id of the block that needs no id.</param>
-    /// <param name="owner">Whose they are, for notes.</param>
-    /// <param name="notes">Takes what is left out.</param>
+    /// <summary>Converts attribute sets, dropping the names, values and rules that a configuration file cannot
+    /// express.</summary>
+    /// <param name="sets">The imported sets.</param>
+    /// <param name="catalog">The allowed attributes; null to allow any name.</param>
+    /// <param name="plainId">The ID of the default set, which the file writes without an ID.</param>
+    /// <param name="owner">The name of the sets' owner, for notes.</param>
+    /// <param name="notes">Receives a note for each dropped item.</param>
     public static ValueList<AttributeSet> Of(
         ValueList<AttributeSet> sets, IReadOnlyList<PropertyDefinition>? catalog, string plainId, string owner,
         ImportNotes notes)
@@ -35,7 +36,8 @@ internal static class ImportedValues
 
             if (values.Count > 0)
             {
-                // The plain block comes first in a cluster file: so only the first may be it.
+                // The reader always puts the default set first, so only the first set can become the default set
+                // without changing the order.
                 var isPlain = kept.Count == 0 && set.Rule is null && set.Score == Score.Zero;
                 kept.Add(set with
                 {
@@ -49,7 +51,7 @@ internal static class ImportedValues
         return kept.ToValueList();
     }
 
-    /// <summary>The same for the attributes of an element.</summary>
+    /// <summary>Converts the XML attributes of an element, dropping unknown names and invalid values.</summary>
     public static ValueMap<string> Of(
         ValueMap<string> attributes, IReadOnlyList<PropertyDefinition> catalog, string owner, Origin at,
         ImportNotes notes)
@@ -63,7 +65,7 @@ internal static class ImportedValues
         return values.ToValueMap(pair => pair.Name, pair => pair.Value!);
     }
 
-    /// <summary>The word of a list that is meant, whatever its case; null for none.</summary>
+    /// <summary>Returns the keyword that matches the text, ignoring case; null if none matches.</summary>
     public static string? WordOf(string text, IEnumerable<string> words) =>
         words.FirstOrDefault(word => word.Equals(text, StringComparison.OrdinalIgnoreCase));
 
@@ -74,7 +76,7 @@ internal static class ImportedValues
         if (pair.Value is null || pair.Value.Equals("#default", StringComparison.OrdinalIgnoreCase)
             || values.Exists(one => one.Name == pair.Name))
         {
-            // Without effect in Pacemaker, too.
+            // Pacemaker also ignores missing values, "#default" and duplicates.
             return;
         }
 

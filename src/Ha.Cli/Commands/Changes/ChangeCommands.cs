@@ -4,12 +4,10 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Cli.Commands.Changes;
 
-/// <summary>Commands that change what is wanted of resources and of the whole cluster: move, start, stop, cleanup,
-/// pause,
-/// resume.</summary>
+/// <summary>Commands that change the desired state of resources or the whole cluster: move, start, stop, restart,
+/// cleanup, pause and resume.</summary>
 internal static class ChangeCommands
 {
-    /// <summary>Adds them.</summary>
     public static void AddTo(RootCommand root)
     {
         root.Add(Move());
@@ -84,7 +82,7 @@ internal static class ChangeCommands
 
     private static Command Resume() => HandsOff("resume", "The end of pause", null);
 
-    // Maintenance of the whole cluster, or of one resource.
+    // Builds a command that enters or leaves maintenance mode, for the whole cluster or one resource.
     private static Command HandsOff(string verb, string text, string? value)
     {
         var name = Arguments.Name("resource", "One resource alone (default: the whole cluster)");

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Ha.Cli.Commands.Changes;
 
-/// <summary>The options that every change has.</summary>
+/// <summary>The options shared by all commands that change the cluster.</summary>
 internal sealed class ChangeFlags
 {
     public Option<bool> DryRun { get; } = Arguments.DryRun();
@@ -21,7 +21,6 @@ internal sealed class ChangeFlags
         AllowMultipleArgumentsPerToken = true,
     };
 
-    /// <summary>Adds them to a command.</summary>
     public void AddTo(Command command)
     {
         command.Add(DryRun);

@@ -9,23 +9,22 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Cli.Commands.Changes;
 
-/// <summary>How every change goes: look, check names, show what would happen, refuse what was not named, send, wait.
-/// </summary>
+/// <summary>The common flow of commands that change the cluster: read the CIB, validate names, preview the effect,
+/// refuse unrequested disruption, send the change and wait.</summary>
 internal static class ChangeRun
 {
     private static readonly TimeSpan s_defaultWait = TimeSpan.FromSeconds(60);
 
-    /// <summary>Carries a change out, or shows what it would do.</summary>
+    /// <summary>Submits a change, or previews it for --dry-run.</summary>
     /// <param name="parsed">The command line.</param>
-    /// <param name="flags">The options of all changes.</param>
-    /// <param name="cancel">Ctrl-C.</param>
-    /// <param name="named">Resources that the command names: others may not stop or move without --allow or --yes;
-    /// null where
-    /// the command is about a whole node.</param>
-    /// <param name="check">An error about names; null when they are right.</param>
-    /// <param name="make">The change, from the reason and the time.</param>
-    /// <param name="as">How it counts as called; null for as it was.</param>
-    /// <param name="mustWait">Waits for it, whatever the options say.</param>
+    /// <param name="flags">The shared change options.</param>
+    /// <param name="cancel">Canceled by Ctrl-C.</param>
+    /// <param name="named">The resources that the command names. Others may stop or move only with --allow or --yes.
+    /// Null disables this check, for commands that affect a whole node.</param>
+    /// <param name="check">Returns an error for unknown names, or null.</param>
+    /// <param name="make">Builds the change from the reason and the current time.</param>
+    /// <param name="as">Overrides the invocation settings; null uses those of the command line.</param>
+    /// <param name="mustWait">True to wait until the cluster is idle, regardless of the options.</param>
     public static async Task<int> Submit(
         ParseResult parsed, ChangeFlags flags, CancellationToken cancel, IReadOnlyList<string>? named,
         Func<Cib, string?> check, Func<string, long, CibChange> make, Invocation? @as = null, bool mustWait = false)
@@ -57,7 +56,8 @@ internal static class ChangeRun
             .ConfigureAwait(false);
     }
 
-    /// <summary>The part after the change is made: shared with apply.</summary>
+    /// <summary>Previews, checks and sends a change that has already been built. Also used by <c>ha
+    /// apply</c>.</summary>
     public static async Task<int> Send(
         Invocation call, NodeClient client, ParseResult parsed, ChangeFlags flags, CibReply state, Cib cib,
             CibChange change,
@@ -68,7 +68,8 @@ internal static class ChangeRun
             return call.Fail(ExitCode.NoQuorum, alone);
         }
 
-        // Without an epoch what is known of others is old: a person who vouches for one knows better.
+        // Without an active epoch the status of other nodes is stale, so it must not block a manual confirmation that a
+        // node is off.
         var preview = PreviewView.Of(cib, change, now);
         if (preview.Refusal.Length > 0 && (state.Active || change is not CibChange.ConfirmOff))
         {
@@ -126,7 +127,7 @@ internal static class ChangeRun
             .ConfigureAwait(false);
     }
 
-    // One object for programs, when all is known; for people each part when it is known.
+    // JSON output is a single object printed at the end. Text output reports each step as it completes.
     private static async Task<int> Report(
         Invocation call, ChangeReply reply, TimeSpan? wait, CancellationToken cancel)
     {
@@ -162,7 +163,7 @@ internal static class ChangeRun
         return origin is { File.Length: > 0 } ? $"{id} ({origin})" : id;
     }
 
-    // Null when it has settled.
+    // Returns null once the cluster is idle, or an error such as a timeout.
     private static async Task<ErrorReply?> Follow(
         Invocation call, long index, TimeSpan wait, CancellationToken cancel)
     {

@@ -5,10 +5,9 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Cli.Commands.Changes;
 
-/// <summary>`ha node ...`: drain, undrain, maintenance, fence, confirm-off, add, remove.</summary>
+/// <summary>The <c>ha node</c> commands: drain, undrain, maintenance, fence, confirm-off, add and remove.</summary>
 internal static class NodeCommands
 {
-    /// <summary>Adds them.</summary>
     public static void AddTo(RootCommand root, Command add, Command remove)
     {
         var command = new Command("node", "Take nodes out of work and back")

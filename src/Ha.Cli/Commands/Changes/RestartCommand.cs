@@ -4,13 +4,13 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Cli.Commands.Changes;
 
-/// <summary>`ha restart`: a resource is stopped, and runs again when it has.</summary>
+/// <summary>The <c>ha restart</c> command: sets target-role to Stopped, waits for the stop, and then restores the
+/// previous target-role.</summary>
 internal static class RestartCommand
 {
     private const string Role = "target-role";
     private const string Stopped = "Stopped";
 
-    /// <summary>The command.</summary>
     public static Command Make()
     {
         var name = Arguments.Name("resource", "What to stop and start again");
@@ -39,19 +39,20 @@ internal static class RestartCommand
             call with { Out = first }, mustWait: true).ConfigureAwait(false);
         if (!isSent || code is not (ExitCode.Ok or ExitCode.TimedOut or ExitCode.ConnectionLost))
         {
-            // Else the result is that of the second half.
+            // Print the stop's output only if the restart ends here. Otherwise the start's result is printed instead.
             await call.Out.WriteAsync(first.ToString()).ConfigureAwait(false);
             return code;
         }
 
-        // Also after Ctrl-C, and where the stop takes longer than anybody waits: it is not to stay stopped.
+        // Restore the role even after Ctrl-C or a timeout, so that the resource is not left stopped.
         return await ChangeRun.Submit(
             parsed, flags, CancellationToken.None, named: [resource], _ => null,
             (reason, _) => new CibChange.SetMeta(resource, Role, before, reason),
             mustWait: !cancel.IsCancellationRequested && !parsed.GetValue(flags.NoWait)).ConfigureAwait(false);
     }
 
-    // What commands set before comes back afterwards; what is to be stopped has nothing to restart.
+    // Finds the runtime override of target-role, to be restored afterward. Returns an error if the resource is
+    // disabled, since there is then nothing to restart.
     private static string? Find(Cib cib, string resource, out string? before)
     {
         var sets = CibNames.AllResources(cib.Configuration).First(one => one.Id == resource.Split(':')[0]).Meta;

@@ -13,12 +13,12 @@ using Ha.InformationBase.Xml.Import;
 
 namespace Ha.Cli.Commands.Config;
 
-/// <summary>Configurations of other forms: a Pacemaker CIB made into a cluster file, and the other way.</summary>
+/// <summary>The <c>ha config import</c> and <c>ha config export</c> commands, which convert between configuration files
+/// and other formats such as Pacemaker's CIB XML.</summary>
 internal static class ConfigCommands
 {
     private const string StandardInput = "-";
 
-    /// <summary>Adds them.</summary>
     public static void AddTo(RootCommand root)
     {
         var import = new Command("import", "Make a cluster file of another cluster's configuration") { ImportCib(), KeepalivedCommand.Import() };
@@ -183,7 +183,7 @@ internal static class ConfigCommands
         }
     }
 
-    // There may be secrets in it.
+    // The file is readable by its owner only, because it may contain secrets.
     internal static bool TryWrite(string path, string text, out string error)
     {
         error = PrivateFile.Write(path, text);
@@ -191,31 +191,31 @@ internal static class ConfigCommands
     }
 }
 
-/// <summary>What became of an imported configuration. Schema ha/import/1.</summary>
+/// <summary>The result of importing a configuration. Schema ha/import/1.</summary>
 internal sealed record ImportReply
 {
     public string Schema { get; init; } = "ha/import/1";
 
-    /// <summary>The cluster file.</summary>
+    /// <summary>The generated configuration file.</summary>
     public required string Text { get; init; }
 
-    /// <summary>What could not be carried over, or has another form now.</summary>
+    /// <summary>Settings that could not be imported or were converted to another form.</summary>
     public required string[] Notes { get; init; }
 
-    /// <summary>What must be mended before it can be applied.</summary>
+    /// <summary>Errors that must be fixed before the file can be applied.</summary>
     public required string[] Problems { get; init; }
 }
 
-/// <summary>A configuration in another form. Schema ha/export/1.</summary>
+/// <summary>The result of exporting a configuration. Schema ha/export/1.</summary>
 internal sealed record ExportReply
 {
     public string Schema { get; init; } = "ha/export/1";
 
-    /// <summary>The text in that form.</summary>
+    /// <summary>The configuration in the requested format.</summary>
     public required string Text { get; init; }
 }
 
-/// <summary>JSON of the replies above.</summary>
+/// <summary>Source-generated JSON serializers for the import, export and report replies.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, WriteIndented = true)]
 [JsonSerializable(typeof(ImportReply))]
 [JsonSerializable(typeof(ExportReply))]

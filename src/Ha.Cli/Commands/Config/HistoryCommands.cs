@@ -9,10 +9,10 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Cli.Commands.Config;
 
-/// <summary>`ha history` and `ha rollback`: the configurations that the cluster had.</summary>
+/// <summary>The <c>ha history</c> and <c>ha rollback</c> commands, which list, compare and restore configuration
+/// revisions.</summary>
 internal static class HistoryCommands
 {
-    /// <summary>Adds them.</summary>
     public static void AddTo(RootCommand root)
     {
         root.Add(History());
@@ -66,7 +66,7 @@ internal static class HistoryCommands
     private static async Task<int> Compare(
         Invocation call, NodeClient client, long from, long to, CancellationToken cancel)
     {
-        // Before the first one there was nothing.
+        // Revision 0 is the empty configuration.
         var before = from == 0
             ? (Cib.Empty, ExitCode.Ok) : await Read(call, client, from, cancel).ConfigureAwait(false);
         if (before.Item1 is not { } old)
@@ -118,7 +118,7 @@ internal static class HistoryCommands
             }
 
             var reason = parsed.GetValue(flags.Reason) is { Length: > 0 } said ? said : $"back to revision {wanted}";
-            // What somebody else applies meanwhile is not undone unseen.
+            // Expect the current revision, so that the rollback cannot silently undo a concurrent change.
             var change = new CibChange.SetConfiguration(old.Configuration, old.SourceText, cib.Revision, reason);
             var now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
             var preview = PreviewView.Of(cib, change, now);

@@ -6,10 +6,10 @@ using Ha.Vrrp.Keepalived;
 
 namespace Ha.Cli.Commands.Config;
 
-/// <summary>`ha config import keepalived FILE`: virtual routers of keepalived's configuration.</summary>
+/// <summary>The <c>ha config import keepalived FILE</c> command, which converts the virtual routers of a
+/// keepalived.conf.</summary>
 internal static class KeepalivedCommand
 {
-    /// <summary>The command.</summary>
     public static Command Import()
     {
         var file = new Argument<string>("file") { Description = "A keepalived.conf" };
@@ -78,7 +78,8 @@ internal static class KeepalivedCommand
 
         return reply.Problems.Length > 0 ? ExitCode.BadConfiguration : ExitCode.Ok;
     }
-    // Wildcards stand in the last part of the path, as in /etc/keepalived/conf.d/*.conf.
+    // Resolves an include directive. Wildcards are supported only in the file name, as in
+    // /etc/keepalived/conf.d/*.conf.
     private static IReadOnlyList<(string Folder, string? Text)> Included(string name, string folder)
     {
         var path = Path.GetFullPath(Path.Combine(folder, name));

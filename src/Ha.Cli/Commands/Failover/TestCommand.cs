@@ -9,17 +9,18 @@ using Ha.Resources.Database.Workload;
 
 namespace Ha.Cli.Commands.Failover;
 
-/// <summary>`ha test failover`: clients write numbered rows through the cluster's address while something breaks, and
-/// afterwards every acknowledged row is looked for. It needs no running node: it is a client like any other.</summary>
+/// <summary>The <c>ha test failover</c> command. Clients write numbered rows to the database's address during a
+/// failure, and afterward every acknowledged row is verified. It acts as an ordinary database client and needs no local
+/// daemon.</summary>
 internal static class TestCommand
 {
     private static readonly WorkloadPlan s_default = new() { Host = "" };
 
-    // The usual one first. Every command makes all commands: only this one needs the agents.
+    // The first kind is the default. Evaluated on demand, because the command tree is built on every invocation and
+    // only this command needs the agents.
     private static WorkloadKind[] Kinds(CommandRoot root) =>
         [.. root.Agents.All.Select(agent => agent.Workload).OfType<WorkloadKind>()];
 
-    /// <summary>Adds it.</summary>
     public static void AddTo(CommandRoot root) => root.Add(new Command("test", "Try a cluster under load, and judge it")
     {
         Failover(root),
@@ -146,7 +147,7 @@ internal static class TestCommand
         }
     }
 
-    // The report is told already: what happens now does not change it.
+    // The report has already been printed, so a cleanup failure does not affect the result.
     private static async Task Clean(Invocation call, WorkloadKind kind, WorkloadPlan plan)
     {
         try
@@ -159,7 +160,7 @@ internal static class TestCommand
         }
     }
 
-    // The command's own output goes where notes go: the report is alone on the standard output.
+    // Runs the --run command with its stdout redirected to stderr, so that stdout contains only the report.
     private static async Task<int?> Break(Invocation call, Breaking breaking, CancellationToken end)
     {
         try
@@ -177,6 +178,7 @@ internal static class TestCommand
         return process.ExitCode;
     }
 
-    /// <summary>What breaks something, how long after the clients began, and how long they go on after it.</summary>
+    /// <summary>The shell command that injects a fault, its delay after the clients start, and how long the clients
+    /// continue afterward.</summary>
     private sealed record Breaking(string Run, TimeSpan After, TimeSpan? Then);
 }

@@ -8,7 +8,7 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Cli.Commands.Help;
 
-/// <summary>`ha help` and `ha completion`.</summary>
+/// <summary>The <c>ha help</c> and <c>ha completion</c> commands.</summary>
 internal static class HelpCommands
 {
     private static readonly Dictionary<string, string> s_scripts = new(StringComparer.Ordinal)
@@ -41,7 +41,6 @@ internal static class HelpCommands
             """,
     };
 
-    /// <summary>Adds them.</summary>
     public static void AddTo(CommandRoot root)
     {
         root.Add(Help(root));

@@ -4,8 +4,8 @@ using System.Text;
 
 namespace Ha.Cli.Commands.Help;
 
-/// <summary>Manual pages in man(7)'s language, made from the commands themselves: ha(8) for all, ha-NAME(8) for one
-/// with everything below it.</summary>
+/// <summary>Generates man(7) pages from the command tree: ha(8) as the overview, and ha-NAME(8) for each command with
+/// its subcommands.</summary>
 internal static class ManualPage
 {
     private const string Codes = "0 done, 1 failed, 10 there are differences, 64 usage, 65 a file cannot be read, "
@@ -20,7 +20,7 @@ internal static class ManualPage
         ("/run/ha/api.sock", "where the node answers"),
     ];
 
-    /// <summary>The page of a command.</summary>
+    /// <summary>Returns the man page source for a command.</summary>
     public static string Of(Command command)
     {
         var text = new StringBuilder();
@@ -90,7 +90,7 @@ internal static class ManualPage
 
     private static string Bold(string text) => $"\\fB{Safe(text)}\\fR";
 
-    // A line that begins with a dot or a quote would be an order.
+    // Escapes text for roff, which treats a line starting with a dot or an apostrophe as a request.
     private static string Safe(string text)
     {
         var safe = text.Replace("\\", "\\e", StringComparison.Ordinal).Replace("-", "\\-", StringComparison.Ordinal)

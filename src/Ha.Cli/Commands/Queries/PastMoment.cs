@@ -3,19 +3,19 @@ using Ha.Policy;
 
 namespace Ha.Cli.Commands.Queries;
 
-/// <summary>A moment of the past, as people write it.</summary>
+/// <summary>Parses a past point in time given on the command line.</summary>
 internal static class PastMoment
 {
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_millisecond = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan s_day = TimeSpan.FromDays(1);
 
-    /// <summary>Reads one: a date and time (UTC unless it says otherwise), a time of the last day, or how long
-    /// ago.</summary>
-    /// <param name="text">Such as 2026-02-28T03:12:05.250, 03:12 or 20m.</param>
-    /// <param name="now">The time of day.</param>
-    /// <returns>Null for anything else, and for what is yet to come. A second that is written without parts of it
-    /// counts to its end: what happened in it is meant.</returns>
+    /// <summary>Parses a date and time (UTC unless an offset is given), a time of day within the last 24 hours, or a
+    /// duration before now.</summary>
+    /// <param name="text">For example 2026-02-28T03:12:05.250, 03:12 or 20m.</param>
+    /// <param name="now">The current time.</param>
+    /// <returns>Null if the text is invalid or in the future. A time without a fraction resolves to the end of that
+    /// second, so that events within the second are included.</returns>
     public static DateTimeOffset? Of(string text, DateTimeOffset now)
     {
         if (Arguments.Duration(text) is { } ago)
@@ -23,7 +23,7 @@ internal static class PastMoment
             return now - ago;
         }
 
-        // A blank between date and time, as ha events prints it.
+        // Accept a space between date and time, as printed by ha events.
         var words = text.Trim().Replace(' ', 'T');
         var (whole, fraction) = (words, s_second - s_millisecond);
         if (words.LastIndexOf('.') is > 0 and var dot)

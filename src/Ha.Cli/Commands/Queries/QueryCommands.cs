@@ -10,10 +10,9 @@ using Ha.Hocon;
 
 namespace Ha.Cli.Commands.Queries;
 
-/// <summary>Commands that only look: status, why, events, version.</summary>
+/// <summary>The read-only commands: status, why, events and version.</summary>
 internal static class QueryCommands
 {
-    /// <summary>Adds them.</summary>
     public static void AddTo(RootCommand root)
     {
         root.Add(Status());
@@ -36,7 +35,7 @@ internal static class QueryCommands
         {
             var call = CommandRoot.InvocationOf(parsed);
             using var client = call.Connect();
-            // Who asks for one of them wants to know it well.
+            // Include CPU and memory usage when specific resources or nodes are named.
             var path = parsed.GetValue(names) is { Length: > 0 } ? "v1/status?usage=true" : "v1/status";
             var answer = await client.Get(path, ReplyJson.Default.StatusReply, cancel).ConfigureAwait(false);
             if (answer.Value is not { } status)

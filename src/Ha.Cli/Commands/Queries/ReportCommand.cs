@@ -10,7 +10,7 @@ using Ha.Hocon;
 
 namespace Ha.Cli.Commands.Queries;
 
-/// <summary>`ha report`: what somebody needs who is to help, in one file and without secrets.</summary>
+/// <summary>The <c>ha report</c> command: creates a support bundle for this host, with secrets removed.</summary>
 internal static class ReportCommand
 {
     private const int MostTextBytes = 64 * 1024 * 1024;
@@ -18,7 +18,7 @@ internal static class ReportCommand
 
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(20);
 
-    // What this program says, by the name of its file in the report.
+    // The ha commands whose output is collected, each with its file name in the bundle.
     private static readonly (string File, string Words)[] s_own =
     [
         ("version.txt", "version"),
@@ -47,7 +47,6 @@ internal static class ReportCommand
         ("nodes.conf", "cat /etc/ha/nodes.conf"),
     ];
 
-    /// <summary>The command.</summary>
     public static Command Make(Func<string[], TextWriter, TextWriter, Task<int>> runCommand)
     {
         var file = new Argument<string>("file")
@@ -89,7 +88,8 @@ internal static class ReportCommand
         return command;
     }
 
-    // Where a line may hold a secret, the line goes: names of people's own are not known here.
+    // Redacts every line that may contain a secret. The whole line is dropped, because user-defined parameter names are
+    // not known here.
     private static void Add(SortedDictionary<string, StringBuilder> parts, string name, string text)
     {
         if (!parts.TryGetValue(name, out var part))
@@ -153,15 +153,15 @@ internal static class ReportCommand
     }
 }
 
-/// <summary>What a report holds.</summary>
+/// <summary>The result of <c>ha report</c>.</summary>
 internal sealed record ReportReply
 {
-    /// <summary>What this is.</summary>
+    /// <summary>The schema identifier.</summary>
     public string Schema { get; } = "ha/report/1";
 
-    /// <summary>The archive.</summary>
+    /// <summary>The path of the archive.</summary>
     public required string File { get; init; }
 
-    /// <summary>Files in it.</summary>
+    /// <summary>The names of the files in the archive.</summary>
     public required IReadOnlyList<string> Parts { get; init; }
 }

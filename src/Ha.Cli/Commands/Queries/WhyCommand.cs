@@ -9,7 +9,8 @@ using Ha.Policy;
 
 namespace Ha.Cli.Commands.Queries;
 
-/// <summary>Why is something as it is: in the running cluster, or in a file alone.</summary>
+/// <summary>The <c>ha why</c> command: explains the state of a resource or node, in the running cluster or in a
+/// file.</summary>
 internal static class WhyCommand
 {
     private static readonly Argument<string> s_name = Arguments.Name("name", "A resource or a node");
@@ -32,7 +33,6 @@ internal static class WhyCommand
         Description = "With --cib: environment variables that a cluster file may use",
     };
 
-    /// <summary>The command.</summary>
     public static Command Create()
     {
         var command = new Command("why", "Why a resource runs where it does, or does not run")

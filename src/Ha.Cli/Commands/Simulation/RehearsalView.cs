@@ -3,10 +3,9 @@ using Ha.Simulation.Rehearsal;
 
 namespace Ha.Cli.Commands.Simulation;
 
-/// <summary>What a rehearsal found, for programs.</summary>
+/// <summary>Converts a failure simulation report to its JSON reply.</summary>
 internal static class RehearsalView
 {
-    /// <summary>The view.</summary>
     public static RehearsalReply Of(string path, RehearsalReport report) => new()
     {
         File = path,

@@ -10,12 +10,12 @@ using Ha.Simulation.Rehearsal;
 
 namespace Ha.Cli.Commands.Simulation;
 
-/// <summary>What would faults do to this cluster: a cluster file under thousands of simulated ones. No cluster is
-/// touched.</summary>
+/// <summary>The <c>ha rehearse</c> command: runs a configuration file through many simulated failures and reports the
+/// outages. It does not touch a real cluster.</summary>
 internal static class RehearseCommand
 {
-    /// <summary>Set by a node that has something rehearsed: it ends with the standard input, and so with the node,
-    /// however that ends.</summary>
+    /// <summary>The environment variable that the daemon sets when it starts a simulation. The process then exits when
+    /// stdin closes, so it cannot outlive the daemon, even after a crash.</summary>
     public const string EndsWithInput = "HA_END_WITH_INPUT";
 
     private const int MostRuns = 1_000_000;
@@ -61,7 +61,6 @@ internal static class RehearseCommand
         AllowMultipleArgumentsPerToken = true,
     };
 
-    /// <summary>Adds it.</summary>
     public static void AddTo(RootCommand root)
     {
         var command = new Command("rehearse", "What would faults do to a cluster: its file in simulation")
@@ -210,7 +209,7 @@ internal static class RehearseCommand
         return outcome.Problem.Length > 0 ? ExitCode.Failed : ExitCode.Ok;
     }
 
-    // A seed of our own tests, for whoever reports or mends what they found.
+    // Replays a seed of the project's own simulation tests, for reporting or debugging a failure that they found.
     private static int TellOwn(Invocation call, int seed, int lines)
     {
         var run = new SeedRun(seed).Run();

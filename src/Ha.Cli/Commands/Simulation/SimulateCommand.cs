@@ -8,7 +8,8 @@ using Ha.Policy.Scheduling.CrmSimulate;
 
 namespace Ha.Cli.Commands.Simulation;
 
-/// <summary>What would the cluster do: on a file alone, without touching any cluster.</summary>
+/// <summary>The <c>ha simulate</c> command: runs the scheduler on a file and shows what the cluster would do, like
+/// crm_simulate. It does not touch a real cluster.</summary>
 internal static class SimulateCommand
 {
     private static readonly Argument<string?> s_file = new("file")
@@ -50,7 +51,6 @@ internal static class SimulateCommand
         Description = "Environment variables that a cluster file may use",
     };
 
-    /// <summary>Adds it.</summary>
     public static void AddTo(RootCommand root)
     {
         var events = new SimulateOptions();
@@ -170,7 +170,7 @@ internal static class SimulateCommand
             return (code, null);
         }
 
-        // In a batch nobody looks at the remarks on each case.
+        // Warnings about individual cases are suppressed in batch mode.
         foreach (var diagnostic in ReferenceEquals(asked, s_wholeCase) ? [] : start.Diagnostics)
         {
             call.Error.WriteLine(diagnostic.ToString());

@@ -4,8 +4,8 @@ using Ha.Policy.Scheduling.CrmSimulate;
 
 namespace Ha.Cli.Commands.Simulation;
 
-/// <summary>What can be made to have happened before a simulation plans, under the names that `crm_simulate` has.
-/// </summary>
+/// <summary>The options that inject events before a simulation's scheduler run. They have the same names as in
+/// <c>crm_simulate</c>.</summary>
 internal sealed class SimulateOptions
 {
     private readonly Option<string[]> _nodeUp = Many("--node-up", "-u", "A node joined");
@@ -32,8 +32,9 @@ internal sealed class SimulateOptions
         }
     }
 
-    /// <summary>The events, in an order that makes sense: the cluster, its nodes, then results.</summary>
-    /// <returns>Null, with the reason, where something cannot be read.</returns>
+    /// <summary>Adds the injected events to a request, in this order: quorum and tickets, nodes, operation
+    /// results.</summary>
+    /// <returns>Null, with an error, if an option is invalid.</returns>
     public SimulationRequest? Read(ParseResult parsed, SimulationRequest request, out string error)
     {
         error = "";

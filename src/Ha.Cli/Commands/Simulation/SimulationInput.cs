@@ -7,17 +7,17 @@ using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Cli.Commands.Simulation;
 
-/// <summary>What a simulation starts from: a CIB in Pacemaker's XML, or a cluster file. Of a cluster file all nodes
-/// count as joined, with nothing known of what runs there: its first start.</summary>
+/// <summary>The initial state of a simulation, read from Pacemaker CIB XML or a configuration file. A configuration
+/// file yields a first startup: all nodes have joined and no resource has been probed.</summary>
 internal sealed record SimulationInput(Cib Cib, IReadOnlyList<Diagnostic> Diagnostics)
 {
     private const int MostPipedBytes = 256 << 20;
 
-    /// <summary>Reads either, told apart by the first character.</summary>
+    /// <summary>Reads either format, detected by the first non-blank character. Returns null on failure.</summary>
     /// <param name="path">The file.</param>
-    /// <param name="allow">Environment variables that a cluster file may use.</param>
-    /// <param name="diagnostics">Takes what is wrong with it.</param>
-    /// <param name="error">Why it cannot be read at all; empty otherwise.</param>
+    /// <param name="allow">The environment variables that a configuration file may use.</param>
+    /// <param name="diagnostics">Receives the errors in the file's content.</param>
+    /// <param name="error">The error if the file cannot be read at all; otherwise empty.</param>
     public static SimulationInput? Read(
         string path, string[]? allow, AgentCatalog agents, DiagnosticList diagnostics, out string error)
     {
@@ -25,7 +25,7 @@ internal sealed record SimulationInput(Cib Cib, IReadOnlyList<Diagnostic> Diagno
         try
         {
             using var file = File.OpenRead(path);
-            // What comes from another program can be read once.
+            // A pipe can be read only once, so buffer it for format detection.
             using Stream stream = file.CanSeek
                 ? file : new MemoryStream(ClusterFileInput.Bounded(file, path, MostPipedBytes));
             if (!IsXml(stream))
@@ -49,13 +49,14 @@ internal sealed record SimulationInput(Cib Cib, IReadOnlyList<Diagnostic> Diagno
         }
     }
 
-    /// <summary>Reads either and the time that counts; says what is wrong where that fails.</summary>
-    /// <param name="call">Where errors are told.</param>
+    /// <summary>Reads the input file and determines the simulated time, printing any errors.</summary>
+    /// <param name="call">Receives the errors.</param>
     /// <param name="path">The file.</param>
-    /// <param name="allow">Environment variables that a cluster file may use.</param>
-    /// <param name="at">The time that somebody named; null for the file's own, or the clock.</param>
-    /// <param name="start">What was read.</param>
-    /// <returns>0, or the exit code.</returns>
+    /// <param name="allow">The environment variables that a configuration file may use.</param>
+    /// <param name="at">The time given by the user; null for the time recorded in the file or, failing that, the
+    /// current time.</param>
+    /// <param name="start">The result; null on failure.</param>
+    /// <returns>The exit code; 0 on success.</returns>
     public static int Start(Invocation call, string path, string[]? allow, string? at, out SimulationStart? start)
     {
         start = null;
@@ -137,12 +138,12 @@ internal sealed record SimulationInput(Cib Cib, IReadOnlyList<Diagnostic> Diagno
     }
 }
 
-/// <summary>What is simulated.</summary>
-/// <param name="Cib">All that is known and wanted.</param>
-/// <param name="Now">Seconds since 1970 that count as now.</param>
-/// <param name="Remark">Where that time comes from; empty for the clock.</param>
+/// <summary>The starting point of a simulation.</summary>
+/// <param name="Cib">The configuration and status.</param>
+/// <param name="Now">The simulated time in Unix seconds.</param>
+/// <param name="Remark">A note on where that time came from; empty for the system clock.</param>
 internal sealed record SimulationStart(Cib Cib, long Now, string Remark)
 {
-    /// <summary>What is doubtful in the file, and was read all the same.</summary>
+    /// <summary>The warnings found while reading the file.</summary>
     public IReadOnlyList<Diagnostic> Diagnostics { get; init; } = [];
 }

@@ -5,20 +5,20 @@ using SharpPcap.LibPcap;
 
 namespace Ha.Cli.Commands.VirtualRouters;
 
-/// <summary>What a source of frames gave.</summary>
+/// <summary>The result of reading from a <see cref="CaptureSource"/>.</summary>
 internal enum CaptureStep
 {
-    /// <summary>A frame.</summary>
+    /// <summary>A frame was read.</summary>
     Frame,
 
-    /// <summary>Nothing for a while.</summary>
+    /// <summary>The read timed out without a frame.</summary>
     Quiet,
 
-    /// <summary>There is no more.</summary>
+    /// <summary>The capture has ended.</summary>
     End,
 }
 
-/// <summary>Frames of an interface, or of a capture of any form that libpcap reads.</summary>
+/// <summary>Reads frames through libpcap, from a network interface or a capture file.</summary>
 internal sealed class CaptureSource : IDisposable
 {
     private const int ReadTimeoutMs = 200;
@@ -28,16 +28,16 @@ internal sealed class CaptureSource : IDisposable
 
     private CaptureSource(PcapDevice device) => _device = device;
 
-    /// <summary>How the frames begin.</summary>
+    /// <summary>The link-layer header type of the frames.</summary>
     public LinkType Link => (LinkType)(int)_device.LinkType;
 
-    /// <summary>When the last frame came, since 1970.</summary>
+    /// <summary>The timestamp of the last frame, relative to the Unix epoch.</summary>
     public TimeSpan At { get; private set; }
 
-    /// <summary>Listens on an interface, without changing anything there.</summary>
-    /// <param name="name">The interface, as `ip link` calls it.</param>
-    /// <param name="filter">Which frames, in the words of pcap-filter(7).</param>
-    /// <param name="error">What is wrong, and what to do.</param>
+    /// <summary>Starts a passive capture on a network interface. Returns null on failure.</summary>
+    /// <param name="name">The interface name, as shown by <c>ip link</c>.</param>
+    /// <param name="filter">A pcap-filter(7) expression.</param>
+    /// <param name="error">The error message; empty on success.</param>
     public static CaptureSource? Listen(string name, string filter, out string error)
     {
         if (!Directory.Exists(Path.Combine("/sys/class/net", Path.GetFileName(name))))
@@ -55,11 +55,11 @@ internal sealed class CaptureSource : IDisposable
         return Open(() => LibPcapLiveDeviceList.New().First(device => device.Name == name), name, filter, out error);
     }
 
-    /// <summary>Reads a capture.</summary>
+    /// <summary>Opens a capture file. Returns null on failure.</summary>
     public static CaptureSource? Read(string path, string filter, out string error) =>
         Open(() => new CaptureFileReaderDevice(path), path, filter, out error);
 
-    /// <summary>The next frame; it is there until the next call.</summary>
+    /// <summary>Reads the next frame, which stays valid only until the next call.</summary>
     public CaptureStep Next(out ReadOnlySpan<byte> frame)
     {
         frame = default;

@@ -2,10 +2,9 @@ using System.CommandLine;
 
 namespace Ha.Cli.Commands.VirtualRouters;
 
-/// <summary>Commands on virtual routers.</summary>
+/// <summary>The <c>ha vrrp</c> and <c>ha arp</c> command groups.</summary>
 internal static class VrrpCommands
 {
-    /// <summary>Adds them.</summary>
     public static void AddTo(RootCommand root)
     {
         var vrrp = new Command("vrrp", "Virtual routers: addresses that move at the speed of the link");

@@ -8,23 +8,23 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Cli.Commands.VirtualRouters;
 
-/// <summary>What is in a capture, and with a configuration why a virtual router listens to a frame or does not.
-/// </summary>
+/// <summary>The <c>ha vrrp decode</c> command: decodes a packet capture and, given a configuration, explains why a
+/// virtual router would accept or discard each frame.</summary>
 internal static class VrrpDecodeCommand
 {
-    // Longer captures are cut up with tcpdump -C.
+    // Larger captures can be split with tcpdump -C.
     private const long MaxFileBytes = 1024 * 1024 * 1024;
 
-    // As people write addresses and times: not escaped for HTML.
+    // Disable HTML escaping, so that addresses and times stay readable.
     private static readonly JsonWriterOptions s_json = new()
     {
         Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    /// <summary>Prints a line for each frame.</summary>
-    /// <param name="call">How it was called.</param>
-    /// <param name="path">The capture.</param>
-    /// <param name="receiver">Who judges; null for nobody.</param>
+    /// <summary>Prints one line of JSON for each frame.</summary>
+    /// <param name="call">The invocation.</param>
+    /// <param name="path">The capture file.</param>
+    /// <param name="receiver">The host against which frames are validated; null to decode only.</param>
     public static int Decode(Invocation call, string path, VrrpReceiver? receiver)
     {
         var (bytes, error) = Bytes(path);
@@ -49,7 +49,7 @@ internal static class VrrpDecodeCommand
         return capture.Error.Length == 0 ? ExitCode.Ok : call.Fail(ExitCode.BadData, $"{path}: {capture.Error}");
     }
 
-    // What Wireshark and newer tcpdumps write has a form that libpcap knows.
+    // Wireshark and newer versions of tcpdump write pcapng, which is read through libpcap.
     private static int DecodeNextGeneration(Invocation call, string path, VrrpReceiver? receiver, MemoryStream line)
     {
         using var source = CaptureSource.Read(path, "", out var error);

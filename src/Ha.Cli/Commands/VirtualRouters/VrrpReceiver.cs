@@ -6,15 +6,16 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Cli.Commands.VirtualRouters;
 
-/// <summary>A host that would have received what is in a capture: its virtual routers, as if all were on the interface
-/// of the capture.</summary>
-/// <param name="Routers">Its virtual routers.</param>
-/// <param name="Own">Its addresses.</param>
+/// <summary>A hypothetical receiver of captured frames. All its virtual routers are treated as being on the captured
+/// interface.</summary>
+/// <param name="Routers">The host's virtual routers.</param>
+/// <param name="Own">The host's own addresses.</param>
 internal sealed record VrrpReceiver(VirtualRouterSettings[] Routers, VrrpAddress[] Own)
 {
     private const byte AuthenticationHeader = 51;
 
-    /// <summary>Judges a message by each document and by our own policy, and writes what comes of it.</summary>
+    /// <summary>Validates a VRRP message under each RFC and under ha's own policy, and writes the verdicts as
+    /// JSON.</summary>
     public void Write(Utf8JsonWriter json, ReadOnlySpan<byte> message, in FrameParts parts)
     {
         var (ours, verdict) = Judge(message, parts, VrrpPolicy.Dual);
@@ -43,7 +44,7 @@ internal sealed record VrrpReceiver(VirtualRouterSettings[] Routers, VrrpAddress
         var verdict = AdvertChecks.Judge(Routers, Own, message, parts.Carrier, policy, out _);
         if (parts.Protocol == AuthenticationHeader && verdict.IsAccepted)
         {
-            // IPsec's header is recognised and never trusted: RFC 3768 has it no more.
+            // The IPsec authentication header is recognized but never accepted, because RFC 3768 removed it.
             verdict = verdict with { Discard = VrrpDiscard.AuthType, Remarks = VrrpRemarks.None };
         }
 

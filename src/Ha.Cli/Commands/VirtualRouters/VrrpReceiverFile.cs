@@ -4,14 +4,15 @@ using Ha.Vrrp.Config;
 
 namespace Ha.Cli.Commands.VirtualRouters;
 
-/// <summary>The receiver that a file with a vrrp section describes.</summary>
+/// <summary>Builds a <see cref="VrrpReceiver"/> from a file with a vrrp section.</summary>
 internal static class VrrpReceiverFile
 {
-    /// <summary>Reads it.</summary>
-    /// <param name="call">Where mistakes go.</param>
-    /// <param name="path">A cluster file, or one with the section alone.</param>
-    /// <param name="name">The member; null for this host, or the only one that there is.</param>
-    /// <returns>The receiver; null, with the exit code, when there are mistakes.</returns>
+    /// <summary>Reads the file.</summary>
+    /// <param name="call">Receives the errors.</param>
+    /// <param name="path">A cluster configuration file, or a file with only a vrrp section.</param>
+    /// <param name="name">The member's name; null for the file's only member or, if there are several, this
+    /// host.</param>
+    /// <returns>The receiver, or null and an exit code on error.</returns>
     public static (int Code, VrrpReceiver? Receiver) Read(Invocation call, string path, string? name)
     {
         var (bytes, error) = ClusterFileInput.ReadBytes(path);

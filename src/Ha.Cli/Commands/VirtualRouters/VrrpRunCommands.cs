@@ -16,12 +16,11 @@ using Ha.Vrrp.Track;
 
 namespace Ha.Cli.Commands.VirtualRouters;
 
-/// <summary>`ha vrrp ...`: virtual routers on this host, without a cluster.</summary>
+/// <summary>The <c>ha vrrp</c> commands that run and control virtual routers on this host, without a cluster.</summary>
 internal static class VrrpRunCommands
 {
     private const string DefaultControl = "/run/ha/vrrp.sock";
 
-    /// <summary>Adds them.</summary>
     public static void AddTo(Command vrrp)
     {
         vrrp.Add(Run());
@@ -72,7 +71,7 @@ internal static class VrrpRunCommands
         return command;
     }
 
-    // What the node starts for each virtual router of the cluster.
+    // The daemon starts this command for each virtual router that the cluster manages.
     private static Command Member()
     {
         var (file, control) = (new Argument<string>("file") { Description = "Parameters, as the node wrote them" }, Control());
@@ -105,11 +104,12 @@ internal static class VrrpRunCommands
         return command;
     }
 
-    // The cluster's node stands behind it, so there is no guard: a killed one's addresses end with their leases.
+    // No guard process is needed, because the cluster daemon supervises this one. If it is killed, its addresses expire
+    // with their kernel lifetimes.
     private static Task<int> RunMember(Invocation call, string host, VrrpPlan plan, string control) =>
         RunUntilAsked(call, () => new VrrpProcess(host, plan, control, new ConsoleLog(LogLevel.InfoLevel)));
 
-    // This process starts itself once more: one speaks, and the other stands behind it.
+    // Starts a second copy of this executable, which runs the VRRP protocol. This process remains as its guard.
     private static int Guard(Invocation call, VrrpPlan plan, string control, ConsoleLog log)
     {
         try
@@ -155,8 +155,8 @@ internal static class VrrpRunCommands
         }
     }
 
-    // Signals are taken until the process has left: Ctrl-C reaches it and its guard, who then asks it once more, and a
-    // signal that nobody takes would cut its leave-taking short.
+    // Signals are handled until shutdown completes. Ctrl-C reaches both this process and its guard, which then signals
+    // this process again; an unhandled second signal would abort the clean shutdown.
     private static async Task<int> RunUntilAsked(Invocation call, Func<VrrpProcess> begin)
     {
         var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

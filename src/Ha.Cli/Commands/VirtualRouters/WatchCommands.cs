@@ -7,7 +7,8 @@ using Ha.Vrrp.Capture;
 
 namespace Ha.Cli.Commands.VirtualRouters;
 
-/// <summary>Commands that tell what happens on a link: who speaks VRRP, and who has which address.</summary>
+/// <summary>Commands that passively monitor a network link: which hosts send VRRP advertisements, and which interface
+/// owns which address.</summary>
 internal static class WatchCommands
 {
     private const string RouterFilter =
@@ -17,7 +18,7 @@ internal static class WatchCommands
 
     private delegate IEnumerable<Sighting> Reader(ReadOnlySpan<byte> frame, LinkType link, TimeSpan now);
 
-    /// <summary>`ha vrrp watch`.</summary>
+    /// <summary>Creates <c>ha vrrp watch</c>.</summary>
     public static Command Routers()
     {
         var (device, file) = Sources();
@@ -32,7 +33,7 @@ internal static class WatchCommands
         return command;
     }
 
-    /// <summary>`ha arp watch`.</summary>
+    /// <summary>Creates <c>ha arp watch</c>.</summary>
     public static Command Addresses()
     {
         var (device, file) = Sources();
@@ -94,7 +95,7 @@ internal static class WatchCommands
             call.Error.WriteLine($"listening on {device}; Ctrl-C ends it");
         }
 
-        // Whoever waits for a frame has a thread of its own.
+        // Reading frames blocks, so it runs on a dedicated thread.
         await Task.Factory.StartNew(
             () => Read(call, source, take, look, cancel), CancellationToken.None, TaskCreationOptions.LongRunning,
             TaskScheduler.Default).ConfigureAwait(false);

@@ -4,11 +4,11 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Whether an action is needed and can run, as far as its resource, its node and quorum say.</summary>
+/// <summary>Sets an action's optional and runnable flags from the state of its resource, its node and quorum.</summary>
 internal static class ActionConditions
 {
-    /// <summary>Applied each time that somebody asks for the action: asking for a required one makes it required, and
-    /// never the other way, but what is unmanaged is left alone.</summary>
+    /// <summary>Updates the flags each time the action is requested. A request can make an optional action required,
+    /// but not the reverse. Non-recurring actions of an unmanaged resource are always optional.</summary>
     public static void Apply(PolicyRun run, PolicyAction action, bool isOptional)
     {
         if (action.Resource is not { } resource)
@@ -42,7 +42,7 @@ internal static class ActionConditions
         {
             Block(action, null, Cause.NodeOffline);
 
-            // What must stop where nobody can stop it is stopped by fencing.
+            // A resource that must stop on an unreachable node can only be stopped by fencing the node.
             if (action.Is(Tasks.Stop) && resource.IsManaged && !node.IsUnclean
                 && FencingRequests.IsLostWithoutStop(run, node))
             {
@@ -64,7 +64,8 @@ internal static class ActionConditions
         }
     }
 
-    // Its program is on its way back, and nothing was being done to it when that went: whoever rests on it may do so.
+    // True if the node's daemon is restarting and the resource was running there with no operation in progress. The
+    // resource then still counts as available to its dependents.
     private static bool GoesOn(PolicyRun run, PolicyResource resource, PolicyNode node)
     {
         if (!run.IsLive || !node.IsInMaintenance)
@@ -94,7 +95,8 @@ internal static class ActionConditions
                 Block(action, "quorum freeze", Cause.NoQuorumFreeze);
                 break;
             case QuorumPolicy.Freeze:
-                // It stays as it was: what could not run for want of a node cannot either now that it has one.
+                // Leave the flag unchanged: an action that was unrunnable because it had no node stays unrunnable after
+                // it gets one.
                 break;
             default:
                 action.IsRunnable = true;
@@ -110,7 +112,8 @@ internal static class ActionConditions
             return policy;
         }
 
-        // What was promoted is demoted and runs on; what did not run is not started.
+        // A promoted resource is demoted and keeps running. A resource in neither promotable role is handled as with
+        // no-quorum-policy=stop.
         if (resource.Role is not (Role.Promoted or Role.Unpromoted))
         {
             return QuorumPolicy.Stop;
@@ -125,7 +128,8 @@ internal static class ActionConditions
         return QuorumPolicy.Ignore;
     }
 
-    // What runs where nobody knows counts as running; on a node that is known to be down nothing does.
+    // A resource on an unclean node counts as active. A managed resource on a node that is known to be offline does
+    // not.
     private static bool IsActive(PolicyResource resource)
     {
         foreach (var node in resource.ActiveOn)

@@ -7,19 +7,19 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Settings of an operation as its agent is told them. Its definition's attributes come first, then its
-/// definition's blocks, then the defaults of operations.</summary>
+/// <summary>Computes the meta attributes that are passed to the agent for an operation. In order of precedence, they
+/// come from the operation's own attributes, its meta attribute sets, and the operation defaults.</summary>
 internal static class ActionMeta
 {
     private const string DefaultTimeout = "20s";
 
-    /// <summary>What the configuration says of an operation: name and value, sorted by name, the interval and the
-    /// time-out in milliseconds. Kept: do not change what is returned.</summary>
+    /// <summary>Returns an operation's configured meta attributes, sorted by name, with interval and timeout in
+    /// milliseconds. The result is cached and must not be modified.</summary>
     public static SortedDictionary<string, string> Configured(
         PolicyRun run, PolicyResource resource, string task, int intervalMs) =>
         SettingsOf(run, resource, task, intervalMs).Meta;
 
-    /// <summary>The same, with what else is kept for this operation.</summary>
+    /// <summary>Returns the cache entry for an operation, creating it on first use.</summary>
     public static OperationSettings SettingsOf(PolicyRun run, PolicyResource resource, string task, int intervalMs)
     {
         var known = resource.OperationSettings ??= [];
@@ -86,7 +86,7 @@ internal static class ActionMeta
         }
     }
 
-    // A probe may take as long as the monitor that runs most often.
+    // A probe uses the timeout of the monitor with the shortest interval.
     private static string? MostFrequentTimeout(PolicyResource resource)
     {
         if (!resource.IsPrimitive || OperationDefinitions.MostFrequentMonitor(resource) is not { } monitor)
@@ -133,7 +133,7 @@ internal static class ActionMeta
         SetStartDelay(run, meta, intervalMs);
     }
 
-    // An interval that is counted from a point in time: the first run waits for the next one.
+    // With interval-origin, the first run is delayed until the next multiple of the interval after that origin.
     private static void SetStartDelay(PolicyRun run, SortedDictionary<string, string> meta, int intervalMs)
     {
         if (meta.TryGetValue("start-delay", out var delay))
@@ -154,23 +154,24 @@ internal static class ActionMeta
     private static string Number(long number) => number.ToString(CultureInfo.InvariantCulture);
 }
 
-/// <summary>What is worked out once for an operation of a resource.</summary>
+/// <summary>The cached values for one operation of a resource.</summary>
 internal sealed class OperationSettings(string task, int intervalMs, SortedDictionary<string, string> meta)
 {
     public string Task { get; } = task;
 
     public int IntervalMs { get; } = intervalMs;
 
-    /// <summary>What the configuration says.</summary>
+    /// <summary>The configured meta attributes.</summary>
     public SortedDictionary<string, string> Meta { get; } = meta;
 
-    /// <summary>The parameters that <see cref="Attributes"/> holds.</summary>
+    /// <summary>The parameter map that <see cref="Attributes"/> was built from, compared by reference to validate the
+    /// cache.</summary>
     public object? Parameters { get; set; }
 
-    /// <summary>What the graph says with every action of this operation, sorted by name; null while nobody asked.
-    /// Owned by <see cref="GraphAttributes"/>.</summary>
+    /// <summary>The graph attributes that all actions of this operation share, sorted by name; null until first used.
+    /// Maintained by <see cref="GraphAttributes"/>.</summary>
     public List<KeyValuePair<string, string>>? Attributes { get; set; }
 
-    /// <summary>What the graph says with each probe; null while there was none.</summary>
+    /// <summary>The cached graph XML for this operation's probes; null until the first probe is written.</summary>
     public ProbeText? Text { get; set; }
 }

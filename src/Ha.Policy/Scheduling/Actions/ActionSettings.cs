@@ -3,8 +3,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>What is clear of an action as soon as it is made: its interval, its definition, what it must wait for.
-/// Settings that only agents are told are worked out when somebody asks (<see cref="ActionMeta"/>).</summary>
+/// <summary>Initializes a new action's interval, operation definition and requirement (quorum or fencing). Settings
+/// that only agents need are computed on demand by <see cref="ActionMeta"/>.</summary>
 internal static class ActionSettings
 {
     public static void Load(PolicyRun run, PolicyAction action)
@@ -24,7 +24,7 @@ internal static class ActionSettings
         }
     }
 
-    /// <summary>Only what makes a resource do more must wait for quorum or fencing.</summary>
+    /// <summary>Returns what an action requires. Only start and promote have to wait for quorum or fencing.</summary>
     public static Requirement NeedsOf(PolicyResource resource, string task) =>
         task is Tasks.Start or Tasks.Promote ? resource.Requires : Requirement.Nothing;
 

@@ -2,7 +2,7 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Everything that may have to be done.</summary>
+/// <summary>The scheduler stage that creates all actions: probes, resource actions, fencing and shutdown.</summary>
 internal static class ActionStages
 {
     public static void Create(PolicyRun run)

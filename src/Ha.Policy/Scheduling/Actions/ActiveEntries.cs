@@ -3,7 +3,8 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>The part of a history that counts: what happened from the last start on.</summary>
+/// <summary>The history entries from a resource's last start onward; empty if the resource has stopped since
+/// then.</summary>
 internal sealed record ActiveEntries(List<HistoryEntry> Current)
 {
     public static ActiveEntries Of(ValueList<HistoryEntry> entries)
@@ -29,8 +30,8 @@ internal sealed record ActiveEntries(List<HistoryEntry> Current)
         return new ActiveEntries(current);
     }
 
-    /// <summary>By call number, what is pending last; entries of one call by the time of their result. Equal ones stay
-    /// as they were.</summary>
+    /// <summary>Sorts by call ID, with pending entries last. Entries with the same call ID are sorted by the time of
+    /// their result. The sort is stable.</summary>
     public static void Sort(List<HistoryEntry> entries)
     {
         for (var index = 1; index < entries.Count; index++)

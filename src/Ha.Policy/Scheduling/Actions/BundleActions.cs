@@ -2,7 +2,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Actions of bundles: those of addresses, containers, connections, and of the clone inside.</summary>
+/// <summary>Creates the actions for a bundle: those of its IP addresses, containers, remote connections and bundled
+/// clone.</summary>
 internal static class BundleActions
 {
     public static void Create(PolicyRun run, PolicyResource bundle)

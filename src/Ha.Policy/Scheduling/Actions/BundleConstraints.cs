@@ -2,7 +2,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Parts of a bundle: address, container, connection, and the clone inside.</summary>
+/// <summary>Adds the implicit orderings between a bundle's parts: IP addresses, containers, remote connections and the
+/// bundled clone.</summary>
 internal static class BundleConstraints
 {
     public static void Add(PolicyRun run, PolicyResource bundle)

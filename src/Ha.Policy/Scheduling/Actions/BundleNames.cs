@@ -3,29 +3,30 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>The address of a bundle's connection may be "#uname": the name of the host on which the container is.
-/// </summary>
+/// <summary>Resolves the placeholder "#uname" in the address of a bundle's remote connection to the name of the node
+/// that hosts the container.</summary>
 internal static class BundleNames
 {
     private const string Placeholder = "#uname";
 
-    /// <summary>Name of the parameter.</summary>
+    /// <summary>The name of the connection's address parameter.</summary>
     public const string Address = "addr";
 
 
-    /// <summary>The address depends on where the container goes.</summary>
+    /// <summary>Returns true if the connection's address depends on where the container is placed.</summary>
     public static bool DependsOnPlace(PolicyRun run, PolicyResource resource) =>
         resource.RemoteNode is not null
         && Parameters.Of(run, resource, null).GetValueOrDefault(Address) == Placeholder;
 
-    /// <summary>The host's name, where a connection's parameters ask for it; null where they do not, or nobody knows
-    /// it.</summary>
+    /// <summary>Returns the host's name if the connection's address is the placeholder; null if it is not, or if the
+    /// host is unknown.</summary>
     public static string? AddressFor(PolicyResource resource, IReadOnlyDictionary<string, string> parameters) =>
         resource.RemoteNode is not null && parameters.GetValueOrDefault(Address) == Placeholder
             ? HostOf(resource)
             : null;
 
-    /// <summary>The host: that of the container, now or after this plan.</summary>
+    /// <summary>Returns the name of the node that the container is assigned to or, if it is unassigned, currently runs
+    /// on.</summary>
     public static string? HostOf(PolicyResource connection)
     {
         var container = connection.Launcher;

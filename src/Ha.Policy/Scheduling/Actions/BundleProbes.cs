@@ -2,7 +2,7 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Looks for the parts of bundles.</summary>
+/// <summary>Creates the probes for a bundle's parts.</summary>
 internal static class BundleProbes
 {
     public static bool Create(
@@ -38,7 +38,8 @@ internal static class BundleProbes
             {
                 isAny = true;
 
-                // Where the container is must be known before its connection can be asked.
+                // The connection can be probed only after the container's location is known, so order the probe after
+                // the container's start.
                 var key = ActionTable.Key(remote.Id, Tasks.Monitor, 0);
                 if (ActionTable.FindExact(remote, key, node) is { } probe)
                 {
@@ -52,7 +53,8 @@ internal static class BundleProbes
         return isAny;
     }
 
-    // One replica a host: none starts before it is sure that no other one is there.
+    // With one replica per host, a replica may start on a node only after probes have shown that no other replica runs
+    // there.
     private static void OrderPeers(
         PolicyRun run, BundleSettings settings, BundleReplica replica, PolicyResource container)
     {

@@ -4,7 +4,8 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>What history says against the configuration: restarts, reloads, cancellations, clean-ups.</summary>
+/// <summary>The scheduler stage that compares the operation history with the configuration, and schedules the restarts,
+/// reloads, cancellations and cleanups that changes require.</summary>
 internal static class ChangeStages
 {
     public static void Check(PolicyRun run)
@@ -15,7 +16,7 @@ internal static class ChangeStages
         {
             if (run.IsLive && node.IsPending)
             {
-                // Nobody is there who could be told anything.
+                // The node has no daemon that could run an action.
                 continue;
             }
 
@@ -39,7 +40,7 @@ internal static class ChangeStages
         }
     }
 
-    /// <summary>Checks what could not be judged before everything had its place.</summary>
+    /// <summary>Runs the checks that had to wait until resources were assigned to nodes.</summary>
     public static void CheckDeferred(PolicyRun run)
     {
         foreach (var (resource, node, entry) in run.DeferredChecks)
@@ -50,7 +51,7 @@ internal static class ChangeStages
         FailureExpiry.CheckDeferred(run);
     }
 
-    // What failed with other parameters, or in another operation, may be tried again.
+    // Clears the fail count if the operation's definition has changed, so that the resource can be retried.
     private static void CheckAndForgive(
         PolicyRun run, PolicyResource resource, PolicyNode node, HistoryEntry entry)
     {
@@ -124,7 +125,7 @@ internal static class ChangeStages
             if (run.ExpiredRecurring.Contains(entry) && current.Any(other =>
                 other.OperationKey == entry.OperationKey && !run.ExpiredRecurring.Contains(other)))
             {
-                // It was set up afresh since it failed.
+                // The recurring operation was rescheduled after this expired failure.
                 continue;
             }
 
@@ -186,7 +187,8 @@ internal static class ChangeStages
         {
             case DigestResult.Same:
             case DigestResult.Unknown when run.IsLive:
-                // In a running cluster every operation has its digest, but for those of an older program.
+                // In a running cluster, only operations recorded by an older daemon version lack a digest. Treat them
+                // as unchanged.
                 return false;
             case DigestResult.NeedsRestart:
                 ForceRestart(run, resource, node, task, interval);
@@ -220,7 +222,7 @@ internal static class ChangeStages
             OrderKind.Ordered);
     }
 
-    // An action without a node yet: the place is decided later.
+    // Creates the action without a node, because the resource has not been assigned yet.
     private static void ForceRestart(
         PolicyRun run, PolicyResource resource, PolicyNode node, string task, int interval)
     {
@@ -231,7 +233,7 @@ internal static class ChangeStages
         Unfencing.Trigger(run, resource, node, "Device parameters changed");
     }
 
-    /// <summary>A recurring action is set up afresh, in place of the one that runs.</summary>
+    /// <summary>Marks a recurring action for rescheduling, which replaces the one that is running.</summary>
     public static void Reschedule(
         PolicyRun run, PolicyResource resource, PolicyNode node, string task, int interval)
     {
@@ -248,7 +250,7 @@ internal static class ChangeStages
 
         if (resource.IsStartPending)
         {
-            // With what the start under way was given nobody knows.
+            // The parameters of the pending start are unknown, so restart instead of reloading.
             ActionTable.Get(run, resource, Tasks.Stop, node, isOptional: false);
             return;
         }

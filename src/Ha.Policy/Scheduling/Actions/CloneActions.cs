@@ -2,7 +2,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Actions of clones: those of the instances, between points that stand for all of them.</summary>
+/// <summary>Creates the actions for a clone: those of its instances, and the pseudo-actions that represent the whole
+/// clone.</summary>
 internal static class CloneActions
 {
     [Flags]
@@ -24,7 +25,8 @@ internal static class CloneActions
         }
     }
 
-    /// <summary>Actions of instances and of the collection that they belong to.</summary>
+    /// <summary>Creates the actions of the instances and the start and stop pseudo-actions of the clone or bundle that
+    /// owns them.</summary>
     public static void CreateInstances(PolicyRun run, PolicyResource owner, IReadOnlyList<PolicyResource> instances)
     {
         var movement = Movement.None;
@@ -76,7 +78,7 @@ internal static class CloneActions
                 continue;
             }
 
-            // A stop that fencing does for it counts, too.
+            // A stop that is implied by fencing (a pseudo-action) also counts.
             if (action.Is(Tasks.Start) && action.IsRunnable)
             {
                 movement |= Movement.Starting;

@@ -2,7 +2,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Instances of a clone, between the points that stand for all of them.</summary>
+/// <summary>Adds a clone's implicit orderings, which place the instances' actions between the clone's
+/// pseudo-actions.</summary>
 internal static class CloneConstraints
 {
     public static void Add(PolicyRun run, PolicyResource clone)
@@ -79,7 +80,7 @@ internal static class CloneConstraints
         }
     }
 
-    /// <summary>Demote all, stop all, start all, promote all.</summary>
+    /// <summary>Orders the clone's phases: demote all, stop all, start all, promote all.</summary>
     public static void AddRestarts(PolicyRun run, PolicyResource clone)
     {
         InternalConstraints.Order(run, clone, Tasks.Stopped, clone, Tasks.Start, OrderKind.Ordered);

@@ -2,10 +2,11 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>What a failure of an operation leads to. Source: Pacemaker Explained, "Operation properties".</summary>
+/// <summary>Determines the on-fail response to a failed operation. Source: Pacemaker Explained, "Operation
+/// properties".</summary>
 internal static class FailureResponses
 {
-    /// <summary>The response to a failure, and the role that the resource then has.</summary>
+    /// <summary>Returns the response to a failure and the resource's role after the failure.</summary>
     public static (FailureResponse Response, Role Role) Of(
         PolicyRun run, PolicyResource resource, string task, int intervalMs)
     {
@@ -42,7 +43,7 @@ internal static class FailureResponses
             return given;
         }
 
-        // A dropped connection leaves what runs behind it unknown.
+        // If a remote connection fails, the state of the resources on the remote node is unknown.
         if (needsReset)
         {
             return resource.IsManaged ? FailureResponse.ResetRemote : FailureResponse.Stop;
@@ -73,7 +74,7 @@ internal static class FailureResponses
         var text = meta.GetValueOrDefault("on-fail")?.ToLowerInvariant();
         if (task == Tasks.Demote && (text is null or "demote"))
         {
-            // What failed to be demoted is handled as if the promoted instance had failed.
+            // A failed demote uses the on-fail of the monitor for the promoted role.
             return OfPromotedMonitor(run, resource);
         }
 

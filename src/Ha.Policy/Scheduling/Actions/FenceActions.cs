@@ -3,10 +3,11 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Actions on nodes that fencing devices do: reboot, off, on.</summary>
+/// <summary>Creates the actions that fence devices perform on nodes: reboot, off and on.</summary>
 internal static class FenceActions
 {
-    /// <summary>The action on a node, one for each kind; required only where fencing is possible at all.</summary>
+    /// <summary>Returns the fencing action of the given kind for a node, creating it if needed. The action becomes
+    /// required only if the node can be fenced.</summary>
     public static PolicyAction Get(PolicyRun run, PolicyNode node, string? kind, bool isOptional, string? reason)
     {
         kind ??= run.Options.FencingAction;
@@ -39,8 +40,8 @@ internal static class FenceActions
 
     public static bool IsFence(PolicyAction action) => action.Is(Tasks.Fence);
 
-    /// <summary>Seconds by which the weightier node's fencing waits: of two halves the one with more to lose wins.
-    /// Source: Pacemaker Explained, priority-fencing-delay.</summary>
+    /// <summary>Sets the delay, in seconds, for fencing the node with the highest total resource priority, so that this
+    /// node wins a fencing race in a split brain. Source: Pacemaker Explained, priority-fencing-delay.</summary>
     public static void AddPriorityDelay(PolicyRun run, PolicyAction fencing, PolicyNode target)
     {
         if (run.Options.PriorityFencingDelayMs > 0)
@@ -50,7 +51,8 @@ internal static class FenceActions
         }
     }
 
-    /// <summary>The same in milliseconds; zero for all others.</summary>
+    /// <summary>Returns priority-fencing-delay in milliseconds if the target has the highest priority. Returns zero if
+    /// the target is online or remote, all priorities are equal, or a majority of nodes is online.</summary>
     public static long PriorityDelayMs(PolicyRun run, PolicyNode target)
     {
         if (target.IsRemoteKind || target.IsOnline)

@@ -2,7 +2,7 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Which nodes are fenced or let go, and what waits for that.</summary>
+/// <summary>Schedules the fencing and shutdown of nodes, and orders other actions around them.</summary>
 internal static class FencingActions
 {
     public static void Schedule(PolicyRun run)
@@ -15,7 +15,7 @@ internal static class FencingActions
         {
             if (node.IsGuest)
             {
-                // A guest is made harmless by the recovery of its container.
+                // A guest node is fenced by recovering its container.
                 if (node.NeedsRemoteReset && isWorthIt && run.CanFence(node))
                 {
                     FenceGuest(run, node);
@@ -57,8 +57,8 @@ internal static class FencingActions
         }
     }
 
-    // Whoever directs all this goes last; but a shutdown does not wait before the fencing of the coordinator, which
-    // may be what the shutdown's own stops wait for.
+    // The coordinator is fenced or shut down last. However, its fencing is not ordered after other nodes' shutdowns,
+    // because the stops for those shutdowns may be waiting for that fencing.
     private static void OrderCoordinatorLast(
         PolicyRun run, PolicyAction coordinatorDown, List<PolicyAction> fencings, List<PolicyAction> shutdowns)
     {
@@ -142,7 +142,8 @@ internal static class FencingActions
                 continue;
             }
 
-            // What nobody may touch does not hold up the node; what failed to stop does: it may run there still.
+            // Unmanaged resources do not delay the shutdown. A resource that failed to stop does, because it may still
+            // be running.
             if (resource.IsInMaintenance || node.IsInMaintenance || (!resource.IsManaged && !resource.IsBlocked))
             {
                 continue;
@@ -157,7 +158,8 @@ internal static class FencingActions
         return shutdown;
     }
 
-    // A label for what the container's recovery does, so that others can wait for it.
+    // Creates a fencing pseudo-action that represents the container's recovery, so that other actions can be ordered
+    // after it.
     private static void FenceGuest(PolicyRun run, PolicyNode node)
     {
         const OrderKind Follows = OrderKind.UnrunnableFirstBlocks | OrderKind.FirstImpliesThen;
@@ -180,7 +182,8 @@ internal static class FencingActions
         }
         else if (ActionTable.FindTask(node.RemoteResource!, Tasks.Stop) is { } stopOfConnection)
         {
-            // It is thought to be stopped; but perhaps only its history was forgotten.
+            // The container appears to be stopped, but its history may merely have been cleaned up, so wait for the
+            // connection to stop.
             ActionTable.Order(stopOfConnection, fencing, OrderKind.Ordered);
         }
 

@@ -2,7 +2,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>What waits for the fencing of a node, and what it makes unnecessary.</summary>
+/// <summary>Orders actions after the fencing of a node, and turns the stops and demotes that the fencing implies into
+/// pseudo-actions.</summary>
 internal static class FencingOrders
 {
     public static void Add(PolicyRun run, PolicyAction fencing)
@@ -69,13 +70,13 @@ internal static class FencingOrders
             else if (action.Needs == Requirement.Quorum && action.Is(Tasks.Start)
                 && resource.Allowed.Has(target.Index) && !IsKnown(resource, target))
             {
-                // Perhaps it is active there: nobody has seen.
+                // The resource was never probed on the target, so it might be active there.
                 ActionTable.Order(fencing, action, OrderKind.Ordered | OrderKind.UnrunnableFirstBlocks);
             }
         }
     }
 
-    // Instances that are alike know what one of them knows; members of groups know for themselves.
+    // Instances of an anonymous clone share their probe results. Members of a cloned group do not.
     private static bool IsKnown(PolicyResource resource, PolicyNode node) =>
         resource.KnownOn?.Has(node) == true
         || (resource.Parent is { Kind: ResourceKind.Clone, IsGloballyUnique: false } clone
@@ -94,7 +95,7 @@ internal static class FencingOrders
                 continue;
             }
 
-            // The fencing does it.
+            // The fencing implies the stop.
             action.IsPseudo = true;
             action.IsRunnable = true;
             if (isAfter)

@@ -5,10 +5,12 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>What an agent is told with an action of the graph.</summary>
+/// <summary>Builds the parameters and meta attributes that are passed to the agent for an action in the transition
+/// graph.</summary>
 internal static class GraphAttributes
 {
-    /// <summary>Puts the names and values of the attributes element into <paramref name="attributes"/>.</summary>
+    /// <summary>Replaces the contents of <paramref name="attributes"/> with the names and values of the action's
+    /// attributes element.</summary>
     public static void Fill(PolicyRun run, PolicyAction action, AttributeBuffer attributes)
     {
         attributes.Clear();
@@ -37,7 +39,7 @@ internal static class GraphAttributes
         }
     }
 
-    // The same operation on many nodes: what they have in common is worked out once.
+    // The same operation often runs on many nodes, so the attributes that these actions share are cached.
     private static void AddParameters(
         PolicyRun run, PolicyAction action, PolicyResource resource, AttributeBuffer attributes)
     {
@@ -95,7 +97,7 @@ internal static class GraphAttributes
         }
     }
 
-    // Settings of the clones around it, and where it is done.
+    // Adds the node that runs the action and the settings of the enclosing clones.
     private static void AddResource(
         PolicyAction action, PolicyResource resource, AttributeBuffer attributes)
     {
@@ -146,7 +148,7 @@ internal static class GraphAttributes
         }
     }
 
-    /// <summary>Nodes that the action takes down; null for none.</summary>
+    /// <summary>Returns the nodes that the action takes offline; null if there are none.</summary>
     public static IReadOnlyList<PolicyNode>? Downed(PolicyRun run, PolicyAction action)
     {
         if (action.Is(Tasks.Shutdown) && action.Node is { } leaving)
@@ -160,7 +162,7 @@ internal static class GraphAttributes
             return [target];
         }
 
-        // With its connection a remote node goes down, with its container a guest.
+        // Stopping a connection takes its remote or guest node offline, unless the connection is being migrated.
         if (action.Resource is { RemoteNode: { } remote } connection && action.Is(Tasks.Stop))
         {
             return IsMigrating(connection) ? null : [remote];

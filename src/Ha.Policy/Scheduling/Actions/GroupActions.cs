@@ -2,7 +2,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Actions of groups: those of the members, between points that stand for the whole.</summary>
+/// <summary>Creates the actions for a group: those of its members, and the pseudo-actions that represent the whole
+/// group.</summary>
 internal static class GroupActions
 {
     public static void Create(PolicyRun run, PolicyResource group)
@@ -25,7 +26,7 @@ internal static class GroupActions
         }
     }
 
-    // Left out of the graph unless a member's action needs it.
+    // The pseudo-action is optional, so it is left out of the graph unless a member's action requires it.
     private static void AddPoint(PolicyRun run, PolicyResource group, string task) =>
         ActionTable.GetPseudo(run, group, ActionTable.Key(group.Id, task, 0), task, isOptional: true, isRunnable: true);
 }

@@ -2,7 +2,7 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Members of a group: each after the one before it.</summary>
+/// <summary>Adds a group's implicit orderings: members start in sequence and stop in reverse order.</summary>
 internal static class GroupConstraints
 {
     private const OrderKind Follows = OrderKind.FirstImpliesThen | OrderKind.UnrunnableFirstBlocks;
@@ -27,7 +27,7 @@ internal static class GroupConstraints
             OrderWithPrevious(run, group, member, previous, shape);
             if (member.ActiveOn.Count > 0)
             {
-                // A group that is active in part stops in sequence, too.
+                // A partially active group also stops in reverse order, skipping its inactive members.
                 if (shape.IsOrdered && previous is { ActiveOn.Count: 0 } && lastActive is { ActiveOn.Count: > 0 })
                 {
                     InternalConstraints.Order(
@@ -88,7 +88,8 @@ internal static class GroupConstraints
         InternalConstraints.Order(
             run, member, Tasks.Stop, previous, Tasks.Stop, OrderKind.Ordered | OrderKind.IntermediateStop);
 
-        // A member that was put in between others is inactive while later ones are active: those stop first.
+        // If an inactive member (such as a newly inserted one) precedes an active member, the active member must stop
+        // before the inactive one starts.
         if (member.ActiveOn.Count > 0 && previous.ActiveOn.Count == 0)
         {
             InternalConstraints.Order(run, member, Tasks.Stop, previous, Tasks.Start,

@@ -3,10 +3,11 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Forgets: the history of a resource on a node, or its failures there.</summary>
+/// <summary>Schedules actions that delete a resource's operation history or clear its fail count on a node.</summary>
 internal static class HistoryCleanup
 {
-    /// <summary>Forgets the whole history, after a stop and before a start.</summary>
+    /// <summary>Schedules deletion of the resource's history on the node, ordered after its stop and before its
+    /// start.</summary>
     public static void Schedule(PolicyRun run, PolicyResource resource, PolicyNode node, bool isOptional)
     {
         if (resource.HasFailed || node.IsUnclean || !node.IsOnline)
@@ -20,7 +21,7 @@ internal static class HistoryCleanup
         ActionTable.Order(run, resource, Tasks.Delete, resource, Tasks.Start, kind);
     }
 
-    /// <summary>Forgets the failures of a resource on a node.</summary>
+    /// <summary>Schedules clearing of the resource's fail count on the node.</summary>
     public static PolicyAction ClearFailures(PolicyRun run, PolicyResource resource, PolicyNode node, string reason)
     {
         var clear = ActionTable.Get(run, resource, Tasks.ClearFailCount, node, isOptional: false);
@@ -29,7 +30,7 @@ internal static class HistoryCleanup
         return clear;
     }
 
-    /// <summary>What was removed from the configuration need not be remembered as failed.</summary>
+    /// <summary>Schedules clearing of the fail counts of a resource that was removed from the configuration.</summary>
     public static void ClearRemoved(PolicyRun run, PolicyResource resource)
     {
         if (!resource.IsRemoved || !resource.IsPrimitive)

@@ -2,12 +2,12 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Actions that history asks for by itself, whatever is decided.</summary>
+/// <summary>Creates the actions that follow from the operation history alone, regardless of placement.</summary>
 internal static class HistoryEffects
 {
     public static void Apply(PolicyRun run)
     {
-        // What recurs already need not be set up.
+        // Recurring operations that are already running become optional actions, so they are not scheduled again.
         foreach (var (resource, node, entry) in run.ActiveRecurring)
         {
             var key = ActionTable.Key(resource.Id, entry.Operation, (int)entry.Interval.TotalMilliseconds);
@@ -33,7 +33,7 @@ internal static class HistoryEffects
             clear.IsRunnable |= expired.IsInGuest && run.CanFence(expired.Node);
             if (expired is { IsAfterFencing: true, Resource.RemoteNode: { } remote })
             {
-                // A lost connection is tried again once the node behind it is surely down.
+                // Retry a failed remote connection only after the remote node has been fenced.
                 var fencing = FenceActions.Get(run, remote, null, isOptional: true, null);
                 ActionTable.Order(fencing, clear, OrderKind.FirstImpliesThen);
             }

@@ -3,7 +3,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Numbers of instances: the last part of their ids.</summary>
+/// <summary>Reads and compares the numbers of clone instances. The number is the part of the ID after the last
+/// colon.</summary>
 internal static class InstanceNumbers
 {
     public static int Of(PolicyResource instance)

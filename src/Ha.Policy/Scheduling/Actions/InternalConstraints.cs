@@ -2,7 +2,7 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Orderings that nobody wrote: those of groups, clones, bundles, probes and agents.</summary>
+/// <summary>The scheduler stage that adds the implicit orderings of primitives, groups, clones and bundles.</summary>
 internal static class InternalConstraints
 {
     public static void Add(PolicyRun run)

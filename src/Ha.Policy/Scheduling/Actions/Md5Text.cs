@@ -4,23 +4,23 @@ using System.Text;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>MD5 of a text, as the digests of parameters are written. Not the framework's: that one loads a library of
-/// ciphers, a fifth of the time in which a small cluster is planned, and refuses MD5 where the host is held to approved
-/// ciphers.</summary>
+/// <summary>Computes the MD5 hashes used as parameter digests. The framework's MD5 is not used because it loads the
+/// cryptography library, which takes a fifth of the time needed to plan a small cluster, and it refuses MD5 on hosts in
+/// FIPS mode.</summary>
 /// <remarks>Source: RFC 1321.</remarks>
 internal static class Md5Text
 {
     private const int BlockBytes = 64;
     private const int LengthBytes = 8;
 
-    // By how much each step turns, in four rounds of four in turn.
+    // The left-rotation amounts: four for each of the four rounds, used cyclically within the round.
     private static ReadOnlySpan<byte> Turns => [7, 12, 17, 22, 5, 9, 14, 20, 4, 11, 16, 23, 6, 10, 15, 21];
 
-    // The whole part of 2^32 times the sine of the step's number, in radians.
+    // The integer part of 2^32 * abs(sin(i)) for steps i = 1 to 64, in radians.
     private static readonly uint[] s_sines =
         [.. Enumerable.Range(1, BlockBytes).Select(step => (uint)(Math.Abs(Math.Sin(step)) * (1L << 32)))];
 
-    /// <summary>32 hex digits, of the text in UTF-8.</summary>
+    /// <summary>Returns the hash of the text's UTF-8 encoding as 32 hex digits.</summary>
     public static string Of(string text)
     {
         var length = Encoding.UTF8.GetByteCount(text);

@@ -2,9 +2,9 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Live migration: migrate_to at the source, migrate_from at the target, then a stop at the source; the start
-/// at the target is a formality. Where something in between must restart, stop and start are done in earnest: the flags
-/// of the orderings see to that.</summary>
+/// <summary>Creates the actions for a live migration: migrate_to on the source, migrate_from on the target, then a stop
+/// on the source. The start on the target is a pseudo-action. If an ordering prevents the migration, the ordering flags
+/// turn it into a real stop and start.</summary>
 internal static class Migrations
 {
     public static bool CanMigrate(PolicyResource resource, PolicyNode? current) =>

@@ -2,10 +2,11 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>One round of notifications: what they are about, the points around it, and what agents are told.</summary>
+/// <summary>The clone notifications for one operation: their pre and post pseudo-actions, and the variables passed to
+/// the agents.</summary>
 internal sealed class Notice
 {
-    /// <summary>start, stop, promote or demote.</summary>
+    /// <summary>The operation that the notifications are about: start, stop, promote or demote.</summary>
     public required string Task { get; init; }
 
     public PolicyAction? Before { get; set; }
@@ -16,10 +17,11 @@ internal sealed class Notice
 
     public PolicyAction? AfterDone { get; set; }
 
-    /// <summary>Variables for agents, without their common prefix.</summary>
+    /// <summary>The notification variables for agents, without the <c>notify_</c> prefix.</summary>
     public Dictionary<string, string> Variables { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The variables as agents know them: complete when the first of them is told.</summary>
+    /// <summary>The variables with their <c>notify_</c> prefix. Cached on first use, so <see cref="Variables"/> must be
+    /// complete by then.</summary>
     public KeyValuePair<string, string>[] Told => field ??=
         [.. Variables.Select(pair => KeyValuePair.Create("notify_" + pair.Key, pair.Value))];
 
@@ -40,7 +42,7 @@ internal sealed class Notice
     public List<(PolicyResource Resource, PolicyNode? Node)> Demoting { get; } = [];
 }
 
-/// <summary>The rounds of one clone.</summary>
+/// <summary>A clone's notifications, one for each kind of operation.</summary>
 internal sealed class CloneNotices
 {
     public Notice? Start { get; set; }

@@ -2,7 +2,7 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>The calls that tell each instance.</summary>
+/// <summary>Creates the notify actions for the individual instances of a clone.</summary>
 internal static class NoticeActions
 {
     public static void Create(PolicyRun run, PolicyResource resource, Notice notice)
@@ -27,7 +27,7 @@ internal static class NoticeActions
             }
         }
 
-        // A stop may be implied by fencing: that is told even when no instance stops by itself.
+        // Stop notifications are created even if no instance has a stop of its own, because fencing can imply a stop.
         var isNeeded = notice.Task switch
         {
             Tasks.Start => notice.Starting.Count > 0,
@@ -80,7 +80,7 @@ internal static class NoticeActions
             return;
         }
 
-        // Who cannot come up has nobody who would hear it.
+        // An instance whose start is unrunnable will not be there to receive the notification.
         var start = ActionTable.FindTask(resource, Tasks.Start);
         if (start is { IsOptional: false, IsRunnable: false })
         {
@@ -134,7 +134,7 @@ internal static class NoticeActions
             return;
         }
 
-        // Watching goes on when all have been told.
+        // Recurring monitors start only after all post notifications are done.
         foreach (var action in resource.Actions)
         {
             if (action.IntervalMs > 0 && !action.Is(Tasks.Cancel))

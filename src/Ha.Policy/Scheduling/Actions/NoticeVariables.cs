@@ -3,10 +3,12 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>What agents are told in a notification: who is active, who starts, stops, is promoted and so on.</summary>
+/// <summary>Computes the variables passed to agents in a clone notification: which instances are active, starting,
+/// stopping, being promoted and so on.</summary>
 internal static class NoticeVariables
 {
-    /// <summary>Notes the instances by their state and, where asked for, by what they are about to do.</summary>
+    /// <summary>Lists the instances by their current role and, if <paramref name="withActions"/> is set, by their
+    /// scheduled actions.</summary>
     public static void Collect(PolicyResource resource, Notice notice, bool withActions)
     {
         if (resource.Children.Count > 0)
@@ -58,7 +60,8 @@ internal static class NoticeVariables
             _ => null,
         };
 
-    /// <summary>Makes the variables, and the round necessary when it has something to tell.</summary>
+    /// <summary>Builds the variables, and makes the notification required if any instance performs its
+    /// operation.</summary>
     public static void Add(PolicyRun run, PolicyResource clone, Notice notice)
     {
         Add(notice, "stop", notice.Stopping);
@@ -149,6 +152,6 @@ internal static class NoticeVariables
         words.Append(word);
     }
 
-    // Nothing is a blank: agents can tell it from a variable that is missing.
+    // An empty list becomes a single space, so that agents can distinguish it from an unset variable.
     private static string TextOf(StringBuilder words) => words.Length == 0 ? " " : words.ToString();
 }

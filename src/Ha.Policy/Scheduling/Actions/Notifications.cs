@@ -2,8 +2,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Points before and after what a clone does, at which its instances are told. Source: Pacemaker
-/// Administration, "Clone resource agent requirements".</summary>
+/// <summary>Creates the pseudo-actions before and after a clone's operations, between which its instances are notified.
+/// Source: Pacemaker Administration, "Clone resource agent requirements".</summary>
 internal static class Notifications
 {
     public static void AddStartAndStop(
@@ -121,8 +121,8 @@ internal static class Notifications
     public static string Key(PolicyResource resource, string type, string operation) =>
         string.Concat(resource.Id, "_", type, "_notify_") + operation + "_0";
 
-    /// <summary>Tells the instances of a clone that one of them was stopped by fencing, as soon as that is done: others
-    /// may wait for their answer before they stop themselves.</summary>
+    /// <summary>Notifies a clone's instances, right after the fencing, that it stopped one of them. Other resources may
+    /// need this notification to be handled before they can stop.</summary>
     public static void AddAfterFencing(
         PolicyRun run, PolicyResource resource, PolicyAction stop, PolicyAction fencing)
     {
@@ -133,7 +133,8 @@ internal static class Notifications
         NoticeActions.Create(run, resource.Top(), notice);
     }
 
-    /// <summary>Notifications of all clones: after everything else is decided, since they tell what it is.</summary>
+    /// <summary>Creates the notify actions for all clones. This runs last, because the notifications describe the final
+    /// set of actions.</summary>
     public static void Finish(PolicyRun run)
     {
         foreach (var resource in run.Resources)

@@ -3,11 +3,12 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Which definition of an operation is meant.</summary>
+/// <summary>Finds the configured definitions of a resource's operations.</summary>
 internal static class OperationDefinitions
 {
-    /// <summary>The enabled definition of a task and interval; null for none. A task of a migration may be defined as
-    /// "migrate", a notification always without an interval.</summary>
+    /// <summary>Returns the definition for a task and interval; null if there is none. Disabled definitions are skipped
+    /// unless <paramref name="withDisabled"/> is set. migrate_to and migrate_from fall back to a definition named
+    /// "migrate".</summary>
     public static OperationDefinition? Find(
         PolicyResource resource, string task, int intervalMs, bool withDisabled = false)
     {
@@ -40,7 +41,7 @@ internal static class OperationDefinitions
         return null;
     }
 
-    /// <summary>The recurring monitor with the shortest interval; null for none.</summary>
+    /// <summary>Returns the enabled recurring monitor with the shortest interval; null if there is none.</summary>
     public static OperationDefinition? MostFrequentMonitor(PolicyResource resource)
     {
         OperationDefinition? best = null;
@@ -62,11 +63,13 @@ internal static class OperationDefinitions
     public static bool IsEnabled(OperationDefinition operation) =>
         Texts.Truth(operation.Attributes.GetValueOrDefault("enabled"), otherwise: true);
 
-    /// <summary>The role for which an operation is meant; Unknown for any but Promoted.</summary>
+    /// <summary>Returns the operation's configured role. Unknown means that none is set, which for a monitor covers any
+    /// active role except Promoted.</summary>
     public static Role RoleOf(OperationDefinition operation) =>
         Texts.RoleOf(operation.Attributes.GetValueOrDefault("role"));
 
-    /// <summary>Whether an action watches that nothing runs where nothing should.</summary>
+    /// <summary>Returns true if the action is a monitor for the Stopped role, which verifies that the resource is not
+    /// running.</summary>
     public static bool IsForStopped(PolicyAction action) =>
         action.Definition is { } definition && RoleOf(definition) == Role.Stopped;
 }

@@ -5,31 +5,33 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>How an operation's parameters of today compare with those that it was done with.</summary>
+/// <summary>The result of comparing an operation's current parameters with those that it last ran with.</summary>
 internal enum DigestResult
 {
     Same,
 
-    /// <summary>The history does not say with what it was done.</summary>
+    /// <summary>The history entry has no digest.</summary>
     Unknown,
 
-    /// <summary>Something differs.</summary>
+    /// <summary>The parameters differ, but a reload or rescheduling may be enough.</summary>
     Different,
 
-    /// <summary>Something differs that no running resource can take over.</summary>
+    /// <summary>A parameter differs that cannot be changed without a restart.</summary>
     NeedsRestart,
 }
 
-/// <summary>Digests of operations, today's against the history's.</summary>
+/// <summary>Computes the parameter digests of operations and compares them with those in the operation
+/// history.</summary>
 internal static class OperationDigests
 {
     private static readonly SortedDictionary<string, string> s_none = new(StringComparer.Ordinal);
 
-    /// <param name="run">The run.</param>
+    /// <summary>Compares a history entry's digests with those of the current configuration.</summary>
+    /// <param name="run">The scheduler run.</param>
     /// <param name="resource">The resource.</param>
-    /// <param name="entry">The operation.</param>
-    /// <param name="node">Where it was done.</param>
-    /// <param name="trustsMasked">Secrets that are masked in this CIB count as unchanged.</param>
+    /// <param name="entry">The history entry.</param>
+    /// <param name="node">The node where the operation ran.</param>
+    /// <param name="trustsMasked">True to treat secrets that are masked in this CIB as unchanged.</param>
     public static DigestResult Compare(
         PolicyRun run, PolicyResource resource, HistoryEntry entry, PolicyNode node, bool trustsMasked = true)
     {
@@ -56,15 +58,17 @@ internal static class OperationDigests
             return DigestResult.Same;
         }
 
-        // Parameters of the operation itself come into effect only when it is done again.
+        // The parameters of a non-recurring operation take effect only when the operation runs again.
         return interval == 0 && hasOwn ? DigestResult.NeedsRestart : DigestResult.Different;
     }
 
-    /// <summary>Digest of the parameters that an action is done with now.</summary>
+    /// <summary>Returns the digest of the parameters that the operation would run with under the current
+    /// configuration.</summary>
     public static string Of(PolicyRun run, PolicyResource resource, string task, int intervalMs, PolicyNode? node) =>
         ParameterDigests.Of(All(run, resource, task, intervalMs, node, out _));
 
-    /// <summary>What a resource was started with is what counts for anything that found or made it active.</summary>
+    /// <summary>Returns the task whose parameters are used for the digest. Probes, migrate_from and promote use those
+    /// of start.</summary>
     public static string TaskOfParameters(string task, int intervalMs) =>
         (task == Tasks.Monitor && intervalMs == 0) || task is Tasks.MigrateFrom or Tasks.Promote ? Tasks.Start : task;
 
@@ -110,7 +114,7 @@ internal static class OperationDigests
         return all;
     }
 
-    /// <summary>Parameters that belong to the operation alone.</summary>
+    /// <summary>Returns the parameters that are defined on the operation rather than on the resource.</summary>
     public static IEnumerable<KeyValuePair<string, string>> OwnParameters(
         PolicyRun run, PolicyResource resource, string task, int intervalMs)
     {
@@ -152,7 +156,7 @@ internal static class OperationDigests
         return all.Where(pair => wanted.Contains(pair.Key));
     }
 
-    // A CIB for other eyes has its secrets masked: then what is not secret decides.
+    // In a sanitized CIB the secrets are masked, so compare only the digest of the non-secret parameters.
     private static bool IsOnlyMasked(
         PolicyResource resource, HistoryEntry entry, SortedDictionary<string, string> all)
     {

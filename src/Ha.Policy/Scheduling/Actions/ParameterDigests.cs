@@ -2,17 +2,17 @@ using System.Text;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Digests of parameters: MD5 over their XML form, sorted by name. They tell a change from none; they protect
-/// nothing.</summary>
+/// <summary>Computes parameter digests: the MD5 of the parameters in XML form, sorted by name. The digests detect
+/// changes and have no security purpose.</summary>
 internal static class ParameterDigests
 {
-    // What is worked out again with every plan: bounded, and forgotten as a whole.
+    // Every plan needs the same digests, so they are cached. The cache is cleared when it reaches this size.
     private const int MaxRemembered = 8192;
 
     [ThreadStatic]
     private static Dictionary<string, string>? t_remembered;
 
-    /// <summary>32 hex digits.</summary>
+    /// <summary>Returns the digest as 32 hex digits.</summary>
     public static string Of(IEnumerable<KeyValuePair<string, string>> parameters)
     {
         var text = new StringBuilder(" <parameters", 256);
@@ -50,7 +50,8 @@ internal static class ParameterDigests
             ? parameters
             : parameters.OrderBy(pair => pair.Key, StringComparer.Ordinal);
 
-    /// <summary>Parameters of a fencing device without secrets, and without those that only the fencer reads.</summary>
+    /// <summary>Returns a fence device's parameters without passwords and without the settings that only the fencer
+    /// reads.</summary>
     public static IEnumerable<KeyValuePair<string, string>> OpenOnes(
         IEnumerable<KeyValuePair<string, string>> parameters) =>
         parameters.Where(pair => !IsDeviceSetting(pair.Key) && pair.Key is not ("passwd" or "password"));

@@ -2,7 +2,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Brings a primitive from the role and place that it has to those that it shall have.</summary>
+/// <summary>Creates the actions that take a primitive from its current role and node to its next role and assigned
+/// node.</summary>
 internal static class PrimitiveActions
 {
     public static void Create(PolicyRun run, PolicyResource resource)
@@ -22,7 +23,7 @@ internal static class PrimitiveActions
             && resource.ActiveOn.Count == 2 && current == resource.MigrationSource
             && resource.AssignedTo == resource.MigrationTarget)
         {
-            // A half-done migration goes on to where it was going.
+            // Continue a partial migration to its original target.
             resource.IsActiveUnexpectedly = false;
         }
         else if (resource.MigrationSource is not null || resource.MigrationTarget is not null)
@@ -45,7 +46,8 @@ internal static class PrimitiveActions
         else if (resource.IsStartPending
             && (!run.IsLive || (resource.AssignedTo is { } pendingOn && resource.StartPendingOn == pendingOn)))
         {
-            // Others wait for this start: it stays in the graph. Where it is not wanted any more, its group's does.
+            // Keep the pending start in the graph, because other actions wait for it. In a running cluster this applies
+            // only while the resource is still assigned to that node.
             ActionTable.Get(run, resource, Tasks.Start, resource.AssignedTo, isOptional: true).IsAlwaysInGraph = true;
         }
 
@@ -64,8 +66,8 @@ internal static class PrimitiveActions
         }
     }
 
-    // A step of an instance that is under way and still wanted has not been taken: then it stands in the graph with all
-    // that the clone says around it, and others wait for that.
+    // Treats an instance's pending start or promote, if it is still wanted, as not done yet. The action then appears in
+    // the graph with all the clone's orderings and notifications, so other actions wait for it.
     private static void GoOn(PolicyResource resource)
     {
         if (resource is { IsPromotePending: true, NextRole: Role.Promoted } && resource.AssignedTo is { } promotedOn
@@ -89,7 +91,7 @@ internal static class PrimitiveActions
         }
     }
 
-    // The migration is done but for the stop at the source: that one makes nothing else necessary.
+    // A dangling migration is complete except for the stop on the source. That stop does not trigger any other action.
     private static void FinishMigration(PolicyRun run, PolicyResource resource, PolicyNode node)
     {
         var stop = ActionTable.Get(run, resource, Tasks.Stop, node, isOptional: false);
@@ -100,7 +102,8 @@ internal static class PrimitiveActions
         }
     }
 
-    // Without fencing for it, a resource does not count as active on a node that nobody hears.
+    // Returns true if the resource is active on several nodes and must be stopped. Unless it requires fencing, it does
+    // not count as active on offline or unclean nodes.
     private static bool CheckActiveTwice(PolicyResource resource)
     {
         var count = 0;

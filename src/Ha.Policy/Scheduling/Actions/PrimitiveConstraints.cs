@@ -2,7 +2,7 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>What every primitive brings along.</summary>
+/// <summary>Adds the implicit orderings that apply to every primitive.</summary>
 internal static class PrimitiveConstraints
 {
     public static void Add(PolicyRun run, PolicyResource resource)
@@ -22,7 +22,7 @@ internal static class PrimitiveConstraints
                 run, resource, Tasks.Start, resource, Tasks.Promote, OrderKind.UnrunnableFirstBlocks);
         }
 
-        // What is looked for afresh is not forgotten.
+        // A new probe on a node cancels a scheduled deletion of the resource's history there.
         InternalConstraints.Order(run, resource, Tasks.LrmDelete, resource, Tasks.Monitor,
             OrderKind.IfOnSameNode | OrderKind.ThenCancelsFirst);
         Unfencing.OrderRestarts(run, resource);
@@ -37,7 +37,8 @@ internal static class PrimitiveConstraints
         }
     }
 
-    // What needs room waits until what leaves the node has left.
+    // With utilization, a resource starts on a node only after the resources that leave the node have stopped and freed
+    // their capacity.
     private static void AddRoom(PolicyRun run, PolicyResource resource)
     {
         foreach (var node in resource.ActiveOn)
@@ -85,7 +86,7 @@ internal static class PrimitiveConstraints
                 KeepOffRemotes(run, container);
             }
 
-            // When the container is found running after all, its connection need not be recovered.
+            // Probe the container first: if it turns out to be running, its connection does not need to be recovered.
             InternalConstraints.Order(run, container, Tasks.Monitor, resource, Tasks.Stop, OrderKind.Ordered);
         }
 
@@ -99,8 +100,8 @@ internal static class PrimitiveConstraints
         InternalConstraints.Order(run, resource, Tasks.Stop, container, Tasks.Stop, OrderKind.ThenImpliesFirst);
     }
 
-    /// <summary>A bundle may run on a remote node; then its connections do not have to be where its containers are.
-    /// </summary>
+    /// <summary>Returns true if the connection belongs to a bundle. A bundle's containers may run on remote nodes, so a
+    /// connection need not be on the same node as its container.</summary>
     private static bool IsNestingAllowed(PolicyResource resource)
     {
         for (var parent = resource.Parent; parent is not null; parent = parent.Parent)

@@ -4,12 +4,13 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Looks for resources on nodes where their state is not known.</summary>
+/// <summary>Schedules probes for resources on the nodes where their state is unknown.</summary>
 internal static class Probes
 {
     public static void Schedule(PolicyRun run)
     {
-        // On a first start there is a probe for each resource on each node, and an order after it.
+        // Reserve capacity for the worst case: at cluster startup, each resource needs a probe and an ordering on each
+        // node.
         var most = run.Resources.Count * run.Nodes.Count;
         run.Actions.EnsureCapacity(run.Actions.Count + most);
         run.Orders.EnsureCapacity(run.Orders.Count + most);
@@ -17,7 +18,7 @@ internal static class Probes
         {
             if (!node.IsOnline)
             {
-                // What cannot be reached any more and was not taken down is fenced.
+                // Fence a remote node whose connection failed without a clean stop.
                 if (node.IsRemoteKind && IsFailedRemote(node))
                 {
                     FencingRequests.Add(run, node, "the connection is unrecoverable", isDelayed: false);
@@ -41,8 +42,8 @@ internal static class Probes
     private static bool IsFailedRemote(PolicyNode node) =>
         node.IsRemote && RemoteOrders.StateOf(node) == RemoteState.Failed;
 
-    /// <summary>Creates the probes of a resource and its parts on a node.</summary>
-    /// <returns>True if any was made.</returns>
+    /// <summary>Creates the probes for a resource and its children on a node.</summary>
+    /// <returns>True if any probe was created.</returns>
     private static bool Create(PolicyRun run, PolicyResource resource, PolicyNode node) => resource.Kind switch
     {
         ResourceKind.Clone => CreateForClone(run, resource, node),
@@ -55,7 +56,7 @@ internal static class Probes
         if (clone.HasExclusiveDiscovery && (!clone.Allowed.Has(node.Index)
             || clone.Allowed.Discovery(node.Index) != DiscoveryMode.Exclusive))
         {
-            // It is not to be looked for there, so it must not run there either.
+            // Exclusive discovery prevents a probe on this node, so the clone must not run there either.
             clone.Allowed.Remove(node.Index);
             return false;
         }
@@ -75,7 +76,7 @@ internal static class Probes
         return isAny;
     }
 
-    // Instances that are alike share what is known: one probe tells about all.
+    // Instances of an anonymous clone are interchangeable, so one probe per node covers all of them.
     private static PolicyResource InstanceFor(PolicyResource clone, PolicyNode node)
     {
         foreach (var instance in clone.Children)
@@ -171,7 +172,7 @@ internal static class Probes
             return false;
         }
 
-        // A bundle's node is there for what is inside of the bundle, and nothing else.
+        // A bundle's guest node runs only the bundled resource, so nothing else is probed there.
         return mode == DiscoveryMode.Exclusive || (mode != DiscoveryMode.Never && !IsOfBundle(node));
     }
 
@@ -188,7 +189,8 @@ internal static class Probes
         var container = node.RemoteResource!.Launcher!;
         if (container.Role == Role.Stopped)
         {
-            // Nothing runs in what is stopped; but whether it is, its own probe must say.
+            // Nothing can run in a stopped container, but if its state is not confirmed yet, wait for the container's
+            // probe.
             if (container.AssignedTo is { } host && container.KnownOn?.Has(host) != true)
             {
                 ActionTable.Order(run, container, Tasks.Monitor, top, Tasks.Start, OrderKind.Ordered);
@@ -206,7 +208,7 @@ internal static class Probes
         return false;
     }
 
-    // Whether a stop is needed is not known yet; this is near to it.
+    // An approximation, because the container's actions have not been created yet.
     private static bool WillStop(PolicyResource container) =>
         container.HasFailed || container.NextRole == Role.Stopped
         || (container.AssignedTo is { } host && !container.ActiveOn.Contains(host));
@@ -218,7 +220,8 @@ internal static class Probes
         Unfencing.Order(run, resource, node, probe, OrderKind.Ordered);
         AddExpected(resource, probe, node);
 
-        // What cannot be looked for is not started, but what is active stays so.
+        // An unrunnable probe blocks the start of an inactive resource, but does not affect a resource that is already
+        // active.
         var kind = OrderKind.Ordered;
         if (!probe.IsRunnable && !IsActive(startsAs))
         {
@@ -227,7 +230,7 @@ internal static class Probes
 
         ActionTable.Order(run, resource, null, probe, startsAs, startsAs.Key(Tasks.Start), null, kind);
 
-        // Whether it is reloaded is known by now.
+        // Any reload action has been created by this point.
         var reload = startsAs.Key(Tasks.ReloadAgent);
         if (startsAs.Actions.WithKey(reload) is not null)
         {

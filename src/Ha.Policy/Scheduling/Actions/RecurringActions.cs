@@ -4,7 +4,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Actions that recur: monitors of what is active, and of what must not be.</summary>
+/// <summary>Creates recurring monitors, both for active resources and for nodes where a resource should be
+/// stopped.</summary>
 internal static class RecurringActions
 {
     public static void Create(PolicyRun run, PolicyResource resource)
@@ -47,7 +48,7 @@ internal static class RecurringActions
             return false;
         }
 
-        // Which of two with one name and interval is meant cannot be told: there is neither.
+        // Two operations with the same name and interval are ambiguous, so neither is scheduled.
         foreach (var other in primitive.Operations)
         {
             if (!ReferenceEquals(other, operation) && other.Name == operation.Name
@@ -115,7 +116,7 @@ internal static class RecurringActions
             run, resource, ActionTable.Key(resource.Id, task, 0), null, resource, null, monitor, kind);
     }
 
-    // The role changes: what watches the old one ends before.
+    // Cancels the monitor for the old role before the role changes.
     private static void CancelForRole(
         PolicyRun run, PolicyResource resource, OperationDefinition operation, PolicyNode node)
     {
@@ -135,7 +136,7 @@ internal static class RecurringActions
         }
     }
 
-    /// <summary>Ends a recurring action: the one that is there becomes its own end.</summary>
+    /// <summary>Cancels a recurring action by turning the action with its key into a cancel action.</summary>
     public static PolicyAction Cancel(
         PolicyRun run, PolicyResource resource, string task, int intervalMs, PolicyNode node)
     {
@@ -148,7 +149,8 @@ internal static class RecurringActions
         return cancel;
     }
 
-    // Watches that nothing is where nothing should be. Instances that are alike have no such place.
+    // Creates monitors for the Stopped role on the nodes where the resource is not assigned. Anonymous clones are
+    // skipped, because another instance may run on those nodes.
     private static void CreateForInactive(PolicyRun run, PolicyResource resource, OperationDefinition operation)
     {
         if (resource.Top() is { Kind: ResourceKind.Clone, IsGloballyUnique: false })

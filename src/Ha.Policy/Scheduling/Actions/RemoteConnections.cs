@@ -2,11 +2,11 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Connections to remote and guest nodes.</summary>
+/// <summary>Determines how actions are routed to remote and guest nodes.</summary>
 internal static class RemoteConnections
 {
-    /// <summary>The cluster node that carries an action to a remote node: where the connection is while the action
-    /// runs, before or after a move of the connection.</summary>
+    /// <summary>Returns the cluster node that hosts the remote connection while the action runs. If the connection
+    /// moves, this is its old or new host, depending on the action.</summary>
     public static PolicyNode? HostFor(PolicyRun run, PolicyAction action)
     {
         if (action.Node is not { IsRemoteKind: true, RemoteResource: { } connection })
@@ -33,7 +33,8 @@ internal static class RemoteConnections
             return began;
         }
 
-        // A moving connection: what goes down is done through the old host, what comes up through the new one.
+        // If the connection moves, actions that take resources down go through the old host, and the others go through
+        // the new host.
         return action.Task is Tasks.Stop or Tasks.Demote or Tasks.MigrateTo or Tasks.Cancel
             || (action.Is(Tasks.Notify)
                 && action.Meta?.GetValueOrDefault("notify_operation") is Tasks.Stop or Tasks.Demote)

@@ -2,12 +2,12 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Remote and guest nodes keep no memory of their own: that they are in maintenance, or no more, is written
-/// into their states by an action that stands for all of them.</summary>
+/// <summary>Schedules one pseudo-action that records in the status of all remote and guest nodes whether they are in
+/// maintenance mode. These nodes do not store that state themselves.</summary>
 internal static class RemoteMaintenance
 {
-    /// <summary>Adds the action where some node's state says otherwise than what holds now. A running cluster has no
-    /// such nodes.</summary>
+    /// <summary>Adds the pseudo-action if any node's recorded maintenance state is out of date. Applies only to
+    /// simulations, because a running cluster has no remote nodes.</summary>
     public static void Add(PolicyRun run)
     {
         if (!run.IsLive && Changed(run).Count > 0)
@@ -17,7 +17,7 @@ internal static class RemoteMaintenance
         }
     }
 
-    /// <summary>The nodes whose state is to be written.</summary>
+    /// <summary>Returns the nodes whose recorded maintenance state is out of date.</summary>
     public static List<PolicyNode> Changed(PolicyRun run)
     {
         var changed = new List<PolicyNode>();

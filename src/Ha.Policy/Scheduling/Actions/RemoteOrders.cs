@@ -3,26 +3,28 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>State of the connection to a remote node, as far as actions behind it can count on it.</summary>
+/// <summary>The state of the connection to a remote node, which determines how actions on that node are
+/// ordered.</summary>
 internal enum RemoteState
 {
-    /// <summary>Not connected, but to be.</summary>
+    /// <summary>Not connected, but expected to connect.</summary>
     Unknown,
 
-    /// <summary>Connected, on a healthy host.</summary>
+    /// <summary>Connected through a healthy host.</summary>
     Alive,
 
-    /// <summary>Its host is lost, or it is on the move: wait until it is up again.</summary>
+    /// <summary>The connection's host is offline or unclean, or the connection is migrating. Actions wait until it is
+    /// up again.</summary>
     Resting,
 
-    /// <summary>Lost, and not to be had back.</summary>
+    /// <summary>The connection failed and cannot be recovered.</summary>
     Failed,
 
-    /// <summary>Goes down for good.</summary>
+    /// <summary>The connection is being stopped and will not be restarted.</summary>
     Stopped,
 }
 
-/// <summary>What is done on remote and guest nodes is done while they are connected.</summary>
+/// <summary>Orders actions on remote and guest nodes so that they run while the node's connection is up.</summary>
 internal static class RemoteOrders
 {
     public static void Add(PolicyRun run)
@@ -40,7 +42,7 @@ internal static class RemoteOrders
                 continue;
             }
 
-            // Whoever failed to connect tries again when that is forgotten, not before.
+            // Restart a failed connection only after its fail count has been cleared.
             if (resource.RemoteNode is not null && action.Is(Tasks.ClearFailCount))
             {
                 ActionTable.Order(
@@ -60,7 +62,7 @@ internal static class RemoteOrders
     {
         if (action.Is(Tasks.Start))
         {
-            // What moves to a remote node stays where it is until the connection stands.
+            // A resource that moves to a remote node stops on its old node only after the connection has started.
             foreach (var other in action.Resource!.Actions)
             {
                 if (other.Is(Tasks.Stop) && other.Node is not null && other.Node != action.Node)
@@ -86,7 +88,7 @@ internal static class RemoteOrders
         switch (action.Task)
         {
             case Tasks.Start or Tasks.Promote:
-                // Where the connection has to be recovered, so has what is behind it.
+                // If the connection must be recovered, the resources on the remote node must be recovered too.
                 StartFirst(run, connection, action,
                     state == RemoteState.Failed ? OrderKind.FirstImpliesThen : OrderKind.None);
                 break;
@@ -143,7 +145,8 @@ internal static class RemoteOrders
 
         if (connection.CurrentNode is not null && state == RemoteState.Stopped)
         {
-            // A monitor that cannot be cancelled ends with what it watches.
+            // A cancel that cannot run does not block the connection's stop, because the monitor ends with the resource
+            // anyway.
             StopAfter(run, action, connection,
                 action.Is(Tasks.Cancel) ? OrderKind.Ordered : OrderKind.UnrunnableFirstBlocks);
         }
@@ -168,8 +171,8 @@ internal static class RemoteOrders
                 StartFirst(run, connection, action, OrderKind.None);
                 break;
             case Tasks.Stop or Tasks.Demote or Tasks.MigrateTo or Tasks.MigrateFrom:
-                // With the container goes what is in it. What is left alone there, or does not migrate after all, holds
-                // up no connection.
+                // Stopping a failed container stops everything in it, so no ordering is needed then. An unmanaged
+                // resource, or a migration that may not happen, does not block the connection's stop.
                 if (!container.HasFailed)
                 {
                     var isCertain = action is { Task: Tasks.Stop or Tasks.Demote, Resource.IsManaged: true };
@@ -219,7 +222,8 @@ internal static class RemoteOrders
                 return RemoteState.Stopped;
             }
 
-            // Whether it can be reached will be seen at the next attempt.
+            // The node was fenced and reconnect_interval is set, so the next connection attempt will show whether it is
+            // reachable.
             return connection.NextRole == Role.Stopped && connection.RemoteReconnectMs != 0 && node.WasRemoteFenced
                 && !node.IsShuttingDown
                 ? RemoteState.Unknown

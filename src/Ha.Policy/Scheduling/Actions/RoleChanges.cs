@@ -2,11 +2,13 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>The steps from one role to another: start, stop, promote, demote.</summary>
+/// <summary>Creates the start, stop, promote and demote actions that take a resource from one role to
+/// another.</summary>
 internal static class RoleChanges
 {
-    /// <summary>Down to stopped where it is, and up again where it shall be: optional actions, which become required
-    /// when something asks for a restart.</summary>
+    /// <summary>Creates the actions that stop the resource on its current node and restore its role on its assigned
+    /// node. Unless a restart is already known to be needed, they are optional and become required only through an
+    /// ordering.</summary>
     public static void Restart(
         PolicyRun run, PolicyResource resource, PolicyNode? current, bool mustStop, bool mustPromote)
     {
@@ -30,7 +32,7 @@ internal static class RoleChanges
         resource.IsRestarting = false;
     }
 
-    /// <summary>From the role that it has to the one that it shall have.</summary>
+    /// <summary>Creates the required actions that take the resource from its current role to its next role.</summary>
     public static void Change(PolicyRun run, PolicyResource resource)
     {
         var role = resource.Role;
@@ -195,7 +197,8 @@ internal static class RoleChanges
         }
     }
 
-    // Where it should be, while the other places are stopped: nothing is done there.
+    // With multiple-active=stop_unexpected, the resource is left running on its assigned node while it is stopped on
+    // the others.
     private static bool IsExpected(PolicyResource resource, PolicyNode node) =>
         resource is { IsActiveUnexpectedly: true, IsRestarting: true } && resource.NextRole > Role.Stopped
         && resource.AssignedTo == node;

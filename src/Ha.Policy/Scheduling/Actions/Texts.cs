@@ -3,7 +3,7 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Values as they are written, read.</summary>
+/// <summary>Parses booleans, roles and durations from configuration text.</summary>
 internal static class Texts
 {
     public static bool Truth(string? text, bool otherwise) => text?.ToLowerInvariant() switch
@@ -22,7 +22,7 @@ internal static class Texts
         _ => Role.Unknown,
     };
 
-    /// <summary>A length of time in milliseconds; null for what cannot be read.</summary>
+    /// <summary>Parses a duration into milliseconds; null if the text is invalid.</summary>
     public static long? Milliseconds(string? text) =>
         text is not null && IntervalText.TryParse(text, out var length) ? (long)length.TotalMilliseconds : null;
 }

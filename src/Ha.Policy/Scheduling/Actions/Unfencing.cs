@@ -4,19 +4,18 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Unfencing: a node gets access to what its resources share before they are looked for or started there.
-/// Source: Pacemaker Explained, "Unfencing".</summary>
+/// <summary>Schedules unfencing, which gives a node access to shared storage or networks before resources are probed or
+/// started there. Source: Pacemaker Explained, "Unfencing".</summary>
 internal static class Unfencing
 {
-    /// <summary>Node attribute: when it was unfenced, 0 for never.</summary>
-    /// <summary>The attribute of a node that says when it was unfenced.</summary>
+    /// <summary>The node attribute that records when the node was unfenced; 0 means never.</summary>
     public const string UnfencedAttribute = "#node-unfenced";
 
     public static bool IsUnfenced(PolicyNode node) =>
         node.Attribute(UnfencedAttribute) is { Length: > 0 } since && since != "0";
 
-    /// <summary>Lets an action wait for its node to be unfenced, where it needs that; a node that never was is
-    /// unfenced now.</summary>
+    /// <summary>Orders an action after the unfencing of its node if the resource needs that, and requires the unfencing
+    /// if the node has never been unfenced.</summary>
     public static void Order(
         PolicyRun run, PolicyResource resource, PolicyNode node, PolicyAction action, OrderKind kind)
     {
@@ -33,7 +32,8 @@ internal static class Unfencing
         }
     }
 
-    /// <summary>Unfences a node, or every node that a changed device may run on.</summary>
+    /// <summary>Requires unfencing of a node or, if <paramref name="node"/> is null, of every node that the changed
+    /// device may run on.</summary>
     public static void Trigger(PolicyRun run, PolicyResource? device, PolicyNode? node, string reason)
     {
         if (!run.HasUnfencing || device is { IsFencingDevice: false })
@@ -60,7 +60,7 @@ internal static class Unfencing
         }
     }
 
-    /// <summary>A restart of what needs unfencing waits for it: stop, unfence, start.</summary>
+    /// <summary>Orders the restart of a resource that requires unfencing as stop, unfence, start.</summary>
     public static void OrderRestarts(PolicyRun run, PolicyResource resource)
     {
         if (!run.HasUnfencing || resource.IsFencingDevice || !resource.NeedsUnfencing)
@@ -85,8 +85,8 @@ internal static class Unfencing
         }
     }
 
-    /// <summary>Digests of the devices that unfence; where one of them changed since the node was unfenced, it is
-    /// unfenced again.</summary>
+    /// <summary>Adds the parameter digests of the unfencing devices to a fencing action. If a device has changed since
+    /// the node was last unfenced, the action becomes required.</summary>
     public static void AddDigests(PolicyRun run, PolicyAction fencing, PolicyNode node)
     {
         var all = new StringBuilder();

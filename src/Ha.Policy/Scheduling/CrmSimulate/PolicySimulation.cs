@@ -5,89 +5,93 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.CrmSimulate;
 
-/// <summary>What a simulation is asked for.</summary>
+/// <summary>The options for a scheduler simulation.</summary>
 public sealed record SimulationRequest
 {
-    /// <summary>Seconds since 1970 that count as now.</summary>
+    /// <summary>The Unix time in seconds to use as the current time.</summary>
     public required long Now { get; init; }
 
-    /// <summary>A remark about where the time comes from; empty for none.</summary>
+    /// <summary>A message that names the source of the time; empty for none.</summary>
     public string TimeRemark { get; init; } = "";
 
-    /// <summary>Remarks to be printed before everything else.</summary>
+    /// <summary>Messages to print before all other output.</summary>
     public ValueList<string> Remarks { get; init; }
 
-    /// <summary>What is made to have happened before the plan.</summary>
+    /// <summary>The events to inject into the CIB before planning.</summary>
     public ValueList<SimulationEvent> Events { get; init; }
 
-    /// <summary>Results that shall differ from what is expected when the plan is carried out.</summary>
+    /// <summary>Operation results that replace the expected ones during the simulated execution.</summary>
     public ValueList<SimulationEvent.OperationResult> Failures { get; init; }
 
-    /// <summary>Write the orderings for a picture.</summary>
+    /// <summary>True to produce the graph in Graphviz DOT format.</summary>
     public bool WithDot { get; init; }
 
-    /// <summary>In the picture, show also what is not in the graph.</summary>
+    /// <summary>True to include actions in the DOT output that are not in the transition graph.</summary>
     public bool WithAllActions { get; init; }
 
-    /// <summary>Write the graph.</summary>
+    /// <summary>True to produce the transition graph as XML.</summary>
     public bool WithGraph { get; init; }
 
-    /// <summary>Where the graph is written instead of into the result, opened once it is known: the graph of a large
-    /// cluster is a large text. Null for the result.</summary>
+    /// <summary>Opens a writer that receives the graph XML once the graph is computed, because that text can be very
+    /// large. If null, the XML is returned in the result.</summary>
     public Func<TextWriter>? GraphTo { get; init; }
 
-    /// <summary>Write the scores.</summary>
+    /// <summary>True to produce the scores.</summary>
     public bool WithScores { get; init; }
 
-    /// <summary>Carry the graph out on paper.</summary>
+    /// <summary>True to simulate the execution of the graph.</summary>
     public bool WithExecution { get; init; } = true;
 
-    /// <summary>In <see cref="SimulationResult.After"/>, write down also what `crm_simulate` leaves out: failures and
-    /// histories that are forgotten, shutdowns, unfenced nodes. The texts stay as they are.</summary>
+    /// <summary>True to also record in <see cref="SimulationResult.After"/> the effects that <c>crm_simulate</c> omits:
+    /// cleared failures, deleted history, shutdowns and unfencing. The text output is unaffected.</summary>
     public bool AppliesAll { get; init; }
 
-    /// <summary>It is the state of a running cluster of ours, and no file in Pacemaker's words.</summary>
+    /// <summary>True if the CIB comes from a running cluster and must first be translated into Pacemaker's
+    /// form.</summary>
     public bool IsLive { get; init; }
 
-    /// <summary>Say why.</summary>
+    /// <summary>True to produce a report with the reasons.</summary>
     public bool WithReport { get; init; }
 }
 
-/// <summary>What a simulation says, in the forms of `crm_simulate`.</summary>
+/// <summary>The output of a simulation, in the formats of <c>crm_simulate</c>.</summary>
 public sealed record SimulationResult
 {
-    /// <summary>Why nothing was simulated; empty when it was.</summary>
+    /// <summary>Why the simulation could not run; empty on success.</summary>
     public string Error { get; init; } = "";
 
-    /// <summary>Status, summary, simulated execution and the status after it.</summary>
+    /// <summary>The text output: current status, transition summary, simulated execution and revised status.</summary>
     public required string Summary { get; init; }
 
-    /// <summary>The transition graph as XML; empty when nobody asked.</summary>
+    /// <summary>The transition graph as XML; empty if it was not requested or was written elsewhere.</summary>
     public required string Graph { get; init; }
 
-    /// <summary>The scores, a line each; empty when nobody asked.</summary>
+    /// <summary>The scores, one per line; empty if they were not requested.</summary>
     public required string Scores { get; init; }
 
-    /// <summary>The orderings for a picture (DOT); empty when nobody asked.</summary>
+    /// <summary>The graph in Graphviz DOT format; empty if it was not requested.</summary>
     public string Dot { get; init; } = "";
 
-    /// <summary>How many actions the graph has, pseudo actions aside.</summary>
+    /// <summary>The number of actions in the graph, excluding pseudo-actions.</summary>
     public required int Actions { get; init; }
 
-    /// <summary>The information base after the simulated execution; the given one without it.</summary>
+    /// <summary>The CIB after the simulated execution or, without execution, the CIB that the plan was computed
+    /// from.</summary>
     public required Cib After { get; init; }
 
-    /// <summary>What is to be done, and why; null when nobody asked.</summary>
+    /// <summary>The planned actions with their reasons; null if no report was requested.</summary>
     public PolicyReport? Report { get; init; }
 
-    /// <summary>The same for what is there after the simulated execution; null when nobody asked.</summary>
+    /// <summary>The report for the state after the simulated execution; null unless both a report and execution were
+    /// requested.</summary>
     public PolicyReport? ReportAfter { get; init; }
 }
 
-/// <summary>What the policy engine would do with a cluster, without touching any: pure.</summary>
+/// <summary>Simulates what the scheduler would do with a CIB, like Pacemaker's <c>crm_simulate</c>, without affecting
+/// any cluster.</summary>
 public static class PolicySimulation
 {
-    /// <summary>Plans, and carries the plan out on paper.</summary>
+    /// <summary>Computes a plan and, if requested, simulates its execution.</summary>
     public static SimulationResult Run(Cib cib, SimulationRequest request)
     {
         cib = request.IsLive ? LiveInput.Of(cib, request.Now) : cib;
@@ -116,7 +120,7 @@ public static class PolicySimulation
             text.WriteLine();
         }
 
-        // The picture before anything is decided: deciding changes roles.
+        // Write the status before making decisions, because they change the resources' roles.
         var run = Scheduler.View(cib, request.Now, request.WithScores, request.WithReport);
         WriteBefore(run, text);
         Scheduler.Decide(run);
@@ -228,8 +232,8 @@ public static class PolicySimulation
         return after;
     }
 
-    /// <summary>Plans alone: no text, no graph in XML.</summary>
-    /// <returns>How many actions there are, pseudo actions aside.</returns>
+    /// <summary>Computes a plan without producing any text or XML.</summary>
+    /// <returns>The number of actions, excluding pseudo-actions.</returns>
     public static int PlanOnly(Cib cib, long now) =>
         GraphSelection.Select(Scheduler.Run(cib, now)).Count(synapse => !synapse.Action.IsPseudo);
 

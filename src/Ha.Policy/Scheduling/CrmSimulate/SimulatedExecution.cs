@@ -6,8 +6,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.CrmSimulate;
 
-/// <summary>Carries out a graph on paper: each action has the result that the plan expects (or one that the caller
-/// wants to see fail), and the status is what it would then be.</summary>
+/// <summary>Simulates the execution of a transition graph and updates the status accordingly. Each action gets its
+/// expected result unless the caller injects a failure.</summary>
 internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> synapses, TextWriter text)
 {
     private readonly StatusDraft _status = new(run.Cib.Status);
@@ -15,19 +15,19 @@ internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> s
     private readonly HashSet<PolicyAction> _confirmed = [];
     private readonly HashSet<PolicyAction> _members = [];
 
-    /// <summary>Results that shall differ from the plan: key of the operation and node, to the exit code.</summary>
+    /// <summary>The injected results: exit codes by operation key and node.</summary>
     public IReadOnlyDictionary<(string Key, string Node), int> Failures { get; init; } =
         new Dictionary<(string Key, string Node), int>();
 
-    /// <summary>Write down what `crm_simulate` prints and leaves out of the status: shutdowns, what is forgotten, the
-    /// mark of an unfenced node.</summary>
+    /// <summary>True to also record the effects that <c>crm_simulate</c> prints but does not apply to the status:
+    /// shutdowns, cleanups and unfencing.</summary>
     public bool RecordsAll { get; init; }
 
-    /// <summary>Something could not be done: an input failed, or the graph waits for what is not in it.</summary>
+    /// <summary>True if some actions could not run, because an input failed or is not in the graph.</summary>
     public bool IsIncomplete { get; private set; }
 
-    /// <summary>Runs the graph to its end.</summary>
-    /// <returns>The information base as it then is.</returns>
+    /// <summary>Runs the graph until no more actions are ready.</summary>
+    /// <returns>The resulting CIB.</returns>
     public Cib Run()
     {
         foreach (var synapse in synapses)
@@ -35,7 +35,7 @@ internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> s
             _members.Add(synapse.Action);
         }
 
-        // Passes over all synapses in their order: what is confirmed makes later ones of the same pass ready.
+        // Make repeated passes over the synapses. A confirmed action can make later ones ready within the same pass.
         var open = synapses.ToList();
         var hasFired = true;
         while (open.Count > 0 && hasFired)
@@ -89,7 +89,7 @@ internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> s
             }
             else if (RecordsAll && action is { Task: Tasks.Fence, Node: { } ended })
             {
-                // A guest's fencing is that its container stops, or has: nothing runs there any more.
+                // A guest node is fenced by stopping its container, so nothing runs on it afterward.
                 _status.TakeDown(ended);
             }
         }
@@ -180,7 +180,8 @@ internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> s
         return exitCode == expected;
     }
 
-    // What is done now comes after all that is known: between two nodes only times tell which was first.
+    // Returns the time of the newest history entry. Simulated results must be newer, because only timestamps order
+    // operations across nodes.
     private static long YoungestOf(Status status)
     {
         long youngest = 0;
@@ -198,7 +199,7 @@ internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> s
         return youngest;
     }
 
-    // With what it was done: the next plan compares.
+    // Records the parameter digest so that the next plan can compare against it.
     private string DigestOf(PolicyAction action, PolicyResource resource) => OperationDigests.Of(
         run, resource, OperationDigests.TaskOfParameters(action.Task, action.IntervalMs), action.IntervalMs,
         action.Node);

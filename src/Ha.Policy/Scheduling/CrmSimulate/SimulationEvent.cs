@@ -5,7 +5,7 @@ using Ha.Policy.Scheduling.Ordering;
 
 namespace Ha.Policy.Scheduling.CrmSimulate;
 
-/// <summary>Something that is made to have happened before a simulation plans.</summary>
+/// <summary>An event to inject into the CIB before a simulation computes its plan.</summary>
 public abstract record SimulationEvent
 {
     private SimulationEvent()
@@ -15,29 +15,29 @@ public abstract record SimulationEvent
     /// <summary>A node joined.</summary>
     public sealed record NodeUp(string Node) : SimulationEvent;
 
-    /// <summary>A node left in good order; nothing is known of what it ran.</summary>
+    /// <summary>A node shut down cleanly. Its operation history and transient attributes are cleared.</summary>
     public sealed record NodeDown(string Node) : SimulationEvent;
 
-    /// <summary>A node is lost, and was expected to be there.</summary>
+    /// <summary>A node left the cluster unexpectedly.</summary>
     public sealed record NodeFailed(string Node) : SimulationEvent;
 
-    /// <summary>An operation ended with an exit code that nobody expected.</summary>
-    /// <param name="Resource">The resource (instance).</param>
-    /// <param name="Task">The operation.</param>
-    /// <param name="IntervalMs">Zero for one that does not recur.</param>
-    /// <param name="Node">Where.</param>
+    /// <summary>An operation finished with the given exit code.</summary>
+    /// <param name="Resource">The resource or instance.</param>
+    /// <param name="Task">The operation's name.</param>
+    /// <param name="IntervalMs">The interval in milliseconds; zero if the operation is not recurring.</param>
+    /// <param name="Node">The node where it ran.</param>
     /// <param name="ExitCode">The agent's exit code.</param>
     public sealed record OperationResult(string Resource, string Task, int IntervalMs, string Node, int ExitCode)
         : SimulationEvent;
 
-    /// <summary>Quorum was won or lost.</summary>
+    /// <summary>Quorum was gained or lost.</summary>
     public sealed record Quorum(bool HasQuorum) : SimulationEvent;
 
-    /// <summary>A ticket changed: granted, revoked, held back or let go.</summary>
+    /// <summary>A ticket was granted, revoked, put in standby or activated.</summary>
     public sealed record TicketChange(string Ticket, string Change) : SimulationEvent;
 
-    /// <summary>Reads resource_task_interval@node=exitcode.</summary>
-    /// <returns>Null for anything else.</returns>
+    /// <summary>Parses an operation result of the form <c>resource_task_interval@node=exitcode</c>.</summary>
+    /// <returns>Null if the text is invalid.</returns>
     public static OperationResult? ParseOperation(string text)
     {
         var equals = text.LastIndexOf('=');
@@ -57,15 +57,15 @@ public abstract record SimulationEvent
     }
 }
 
-/// <summary>Makes events part of an information base: pure.</summary>
+/// <summary>Applies simulation events to a CIB.</summary>
 internal static class SimulationEvents
 {
-    /// <summary>The information base after the events.</summary>
-    /// <param name="cib">Before.</param>
-    /// <param name="events">In their order.</param>
-    /// <param name="now">Seconds since 1970.</param>
-    /// <param name="remarks">Takes a line about each.</param>
-    /// <param name="error">What cannot be; empty when all is well.</param>
+    /// <summary>Returns the CIB with the events applied.</summary>
+    /// <param name="cib">The original CIB.</param>
+    /// <param name="events">The events, in order.</param>
+    /// <param name="now">Unix time in seconds.</param>
+    /// <param name="remarks">Receives one line of output for each event.</param>
+    /// <param name="error">Why an event could not be applied; empty on success.</param>
     public static Cib Apply(
         Cib cib, IEnumerable<SimulationEvent> events, long now, List<string> remarks, out string error)
     {

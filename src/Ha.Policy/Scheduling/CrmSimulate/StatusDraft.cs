@@ -5,7 +5,7 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.CrmSimulate;
 
-/// <summary>A status while a simulated execution writes into it.</summary>
+/// <summary>A mutable copy of the CIB's status, which a simulation updates.</summary>
 internal sealed class StatusDraft
 {
     private const string KeyOwner = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
@@ -15,8 +15,6 @@ internal sealed class StatusDraft
     private readonly Dictionary<string, int> _places = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Dictionary<string, ResourceHistory>> _histories = new(StringComparer.Ordinal);
 
-    /// <summary>Begins with a status.</summary>
-    /// <param name="status">As it was before.</param>
     public StatusDraft(Status status)
     {
         _status = status;
@@ -27,7 +25,7 @@ internal sealed class StatusDraft
         }
     }
 
-    /// <summary>A node after its fencing: gone, and nothing known of what it ran.</summary>
+    /// <summary>Marks a node as down and clears its history and transient attributes, as after fencing.</summary>
     public void TakeDown(PolicyNode node)
     {
         var place = PlaceOf(node);
@@ -45,14 +43,14 @@ internal sealed class StatusDraft
         _histories.Remove(node.Name);
     }
 
-    /// <summary>Writes down whether a remote or guest node is in maintenance.</summary>
+    /// <summary>Records whether a remote or guest node is in maintenance mode.</summary>
     public void NoteMaintenance(PolicyNode node)
     {
         var place = PlaceOf(node);
         _nodes[place] = _nodes[place] with { IsInMaintenance = node.IsInMaintenance };
     }
 
-    /// <summary>Counts a failure, as transient attributes do.</summary>
+    /// <summary>Increments the fail-count attribute and sets the last-failure attribute for an operation.</summary>
     public void Count(PolicyNode node, string resource, string task, int intervalMs, long now)
     {
         var place = PlaceOf(node);
@@ -65,7 +63,7 @@ internal sealed class StatusDraft
         _nodes[place] = _nodes[place] with { Attributes = [AttributeSet.Of($"status-{node.Id}", values)] };
     }
 
-    /// <summary>Forgets how often a resource failed on a node, and the failure itself.</summary>
+    /// <summary>Clears a resource's fail counts and its last failure entry on a node.</summary>
     public void ForgetFailures(PolicyResource resource, PolicyNode node)
     {
         var place = PlaceOf(node);
@@ -91,7 +89,7 @@ internal sealed class StatusDraft
         }
     }
 
-    /// <summary>Forgets what a node did with a resource.</summary>
+    /// <summary>Deletes a resource's operation history on a node.</summary>
     public void Forget(PolicyResource resource, PolicyNode node)
     {
         var histories = HistoriesOf(node);
@@ -99,7 +97,8 @@ internal sealed class StatusDraft
         histories.Remove(resource.Id);
     }
 
-    /// <summary>Forgets a recurring operation, under whatever name it was recorded.</summary>
+    /// <summary>Deletes the history entries of a recurring operation, whether recorded with or without the instance
+    /// number.</summary>
     public void Forget(PolicyResource resource, PolicyNode node, string operation, int intervalMs)
     {
         var histories = HistoriesOf(node);
@@ -116,7 +115,7 @@ internal sealed class StatusDraft
         }
     }
 
-    /// <summary>Gives a node a transient attribute.</summary>
+    /// <summary>Sets a transient node attribute.</summary>
     public void Mark(PolicyNode node, string name, string value)
     {
         var place = PlaceOf(node);
@@ -125,7 +124,7 @@ internal sealed class StatusDraft
         _nodes[place] = _nodes[place] with { Attributes = [AttributeSet.Of($"status-{node.Id}", values.ToList())] };
     }
 
-    // Whose failures an attribute counts, or dates; null for another attribute.
+    // Returns the resource ID in the name of a fail-count or last-failure attribute; null for other attributes.
     private static string? OwnerOf(string attribute)
     {
         foreach (var prefix in (ReadOnlySpan<string>)["fail-count-", "last-failure-"])
@@ -140,13 +139,13 @@ internal sealed class StatusDraft
         return null;
     }
 
-    /// <summary>Records a result as the node's history would have it.</summary>
-    /// <param name="action">What was done, of a resource and on a node.</param>
-    /// <param name="key">Its key, as agents know it.</param>
-    /// <param name="expected">The exit code that was expected.</param>
-    /// <param name="exitCode">The exit code that it ended with.</param>
-    /// <param name="now">Seconds since 1970.</param>
-    /// <param name="digest">Of the parameters that it was done with; null where nobody knows.</param>
+    /// <summary>Records an operation's result in the node's history.</summary>
+    /// <param name="action">The action, which must have a resource and a node.</param>
+    /// <param name="key">The operation key as agents see it.</param>
+    /// <param name="expected">The expected exit code.</param>
+    /// <param name="exitCode">The actual exit code.</param>
+    /// <param name="now">Unix time in seconds.</param>
+    /// <param name="digest">The parameter digest; null if it is unknown.</param>
     public void Record(PolicyAction action, string key, int expected, int exitCode, long now, string? digest)
     {
         var (node, resource) = (action.Node!, action.Resource!);
@@ -183,7 +182,7 @@ internal sealed class StatusDraft
         key = action.Is(Tasks.Cancel) ? ActionTable.Key(id, Tasks.Cancel, action.IntervalMs) : key;
         var made = EntryOf(action, key, id, expected, exitCode, callId + 1, now);
 
-        // Who wrote it stays as it was: with another name the call ids would not be comparable.
+        // Keep the existing OnNode value, because call IDs are compared only between entries of the same node.
         made = made with
         {
             Digest = digest,
@@ -234,7 +233,7 @@ internal sealed class StatusDraft
         };
     }
 
-    /// <summary>The finished status.</summary>
+    /// <summary>Returns the updated status.</summary>
     public Status Finish()
     {
         for (var place = 0; place < _nodes.Count; place++)

@@ -6,7 +6,8 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.CrmSimulate;
 
-/// <summary>Where an instance of a clone is shown.</summary>
+/// <summary>How a clone instance appears in the status output: omitted, on its own line, or in the Promoted or Started
+/// list.</summary>
 internal enum InstanceList
 {
     Nowhere,
@@ -15,11 +16,12 @@ internal enum InstanceList
     Started,
 }
 
-/// <summary>The words in which the state of nodes and resources is shown. Source: output of `crm_simulate` and
-/// `crm_mon`.</summary>
+/// <summary>Builds the text that describes node and resource states. Source: the output of <c>crm_simulate</c> and
+/// <c>crm_mon</c>.</summary>
 internal static class StatusFacts
 {
-    /// <summary>What makes a node worth a line of its own; null for one that is plainly online or offline.</summary>
+    /// <summary>Returns the state text for a node that gets its own line; null if the node is simply online or
+    /// offline.</summary>
     public static string? NodeWord(PolicyRun run, PolicyNode node)
     {
         var word = StateWord(node);
@@ -59,7 +61,7 @@ internal static class StatusFacts
         return null;
     }
 
-    /// <summary>A resource's line: name, agent, state, node, flags.</summary>
+    /// <summary>Formats a resource's line: name, agent, state, node and flags.</summary>
     public static string Line(PolicyRun run, PolicyResource resource, string name, PolicyNode? node)
     {
         var text = new StringBuilder();
@@ -103,7 +105,8 @@ internal static class StatusFacts
         return text.ToString();
     }
 
-    /// <summary>What is said of a group or clone behind its name, in brackets; empty for nothing.</summary>
+    /// <summary>Returns the flags shown in parentheses after a group's or clone's name; empty if there are
+    /// none.</summary>
     public static string HeaderWords(PolicyResource resource)
     {
         var words = new List<string>();
@@ -134,20 +137,21 @@ internal static class StatusFacts
         return words.Count == 0 ? "" : $" ({string.Join(", ", words)})";
     }
 
-    /// <summary>How instances that run and are not promoted are called.</summary>
+    /// <summary>Returns the heading for a clone's instances that are running but not promoted.</summary>
     public static string StartedTitle(PolicyResource clone) =>
         !clone.IsPromotable ? "Started"
         : ConfiguredRole(clone) == Role.Unpromoted
             ? "Unpromoted (target-role)"
             : "Unpromoted";
 
-    /// <summary>The role that is asked for: of the clone, or else of what it is made of.</summary>
+    /// <summary>Returns the target-role of the clone or, if it has none, of its first instance.</summary>
     public static Role ConfiguredRole(PolicyResource clone) =>
         ValueText.RoleOf(clone.Meta.GetValueOrDefault("target-role")
             ?? (clone.Children.Count > 0 ? clone.Children[0].Meta.GetValueOrDefault("target-role") : null));
 
-    /// <summary>What left the configuration is shown while it is active; what is active only on nodes that are gone,
-    /// and left alone, is not shown.</summary>
+    /// <summary>Returns true if the resource is listed. A removed resource is listed only while it is active. A parent
+    /// is hidden if its children are active but it has no active node itself, as with unmanaged children on offline
+    /// nodes.</summary>
     public static bool IsShown(PolicyResource resource)
     {
         if (resource.IsRemoved && !IsActive(resource, all: true))
@@ -158,7 +162,7 @@ internal static class StatusFacts
         return resource.ActiveOn.Count > 0 || !IsActive(resource, all: false);
     }
 
-    /// <summary>In which of its clone's lists an instance is shown.</summary>
+    /// <summary>Returns how an instance appears in its clone's status output.</summary>
     public static InstanceList ListOf(PolicyResource clone, PolicyResource instance, out PolicyNode? node)
     {
         node = null;
@@ -194,8 +198,8 @@ internal static class StatusFacts
         return HighestRole(instance) == Role.Promoted ? InstanceList.Promoted : InstanceList.Started;
     }
 
-    /// <summary>Active somewhere: on an unclean node perhaps, or on one that is online; an unmanaged one anywhere.
-    /// </summary>
+    /// <summary>Returns true if the resource is active on an online or unclean node, or is unmanaged and active on any
+    /// node. For a parent, <paramref name="all"/> selects whether all children or any child must be active.</summary>
     public static bool IsActive(PolicyResource resource, bool all)
     {
         if (resource.IsPrimitive)
@@ -222,15 +226,17 @@ internal static class StatusFacts
         return all;
     }
 
-    /// <summary>Parts that people did not write are not shown.</summary>
+    /// <summary>Returns true for an internally generated resource, which is not shown.</summary>
     public static bool IsHidden(PolicyResource resource) =>
         ValueText.Truth(resource.Meta.GetValueOrDefault("internal"), false);
 
-    /// <summary>Id as written; with the number of the instance where instances differ.</summary>
+    /// <summary>Returns the ID to display: the configured ID, plus the instance number for a globally unique
+    /// clone.</summary>
     public static string PrintedId(PolicyResource resource) =>
         resource.IsGloballyUnique ? resource.Id : resource.Source.Id;
 
-    /// <summary>What a probe said that could not look, in words; null where none failed so.</summary>
+    /// <summary>Returns the result text of a masked probe failure (see <see cref="IsMaskedProbe"/>); null if there is
+    /// none.</summary>
     public static string? FailedProbe(PolicyRun run, PolicyResource resource, PolicyNode? node)
     {
         foreach (var failure in run.Failures)
@@ -247,8 +253,8 @@ internal static class StatusFacts
         return null;
     }
 
-    /// <summary>A probe that could not even look: the agent, or what it needs, is not there. Counts as not running.
-    /// </summary>
+    /// <summary>Returns true if a probe failed because the agent or its software is not installed, or a parameter is
+    /// invalid on that node. Such a result counts as not running.</summary>
     public static bool IsMaskedProbe(HistoryEntry entry) =>
         entry.Operation == Tasks.Monitor && entry.Interval == TimeSpan.Zero
         && (entry.Status == OperationStatus.NotInstalled || entry.ExitCode is 2 or 5);
@@ -282,7 +288,7 @@ internal static class StatusFacts
         return highest;
     }
 
-    // The one node where all of it is; null where its parts are on several.
+    // Returns the node where all of the resource's primitives are active; null if there is none or more than one.
     private static PolicyNode? PlaceOf(PolicyResource resource)
     {
         PolicyNode? place = null;

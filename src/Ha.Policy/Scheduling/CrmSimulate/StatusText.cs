@@ -3,13 +3,15 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.CrmSimulate;
 
-/// <summary>The cluster as it is, in the text form of `crm_simulate`: nodes, then resources with their members,
-/// instances and replicas. Written before anything is decided.</summary>
+/// <summary>Writes the cluster status in the text format of <c>crm_simulate</c>: nodes, then resources with their
+/// members, instances and replicas. Must be called before the scheduler makes decisions, because those change the
+/// roles.</summary>
 internal static class StatusText
 {
-    /// <param name="run">A view that is used for nothing else.</param>
-    /// <param name="text">Where it is written.</param>
-    /// <param name="showsPending">Say which operations are under way. After a simulated execution nothing is.</param>
+    /// <summary>Writes the status.</summary>
+    /// <param name="run">An unpacked run, which this method may modify.</param>
+    /// <param name="text">The output.</param>
+    /// <param name="showsPending">True to show pending operations. There are none after a simulated execution.</param>
     public static void Write(PolicyRun run, TextWriter text, bool showsPending = true)
     {
         if (!showsPending)
@@ -139,7 +141,7 @@ internal static class StatusText
         }
     }
 
-    // Where an anonymous clone could be and is not, by the reason that is known.
+    // Lists the nodes where an anonymous clone could run but does not, grouped by reason.
     private static void WriteStopped(PolicyRun run, TextWriter text, PolicyResource clone, int depth)
     {
         var isDisabled = StatusFacts.ConfiguredRole(clone) == Role.Stopped;

@@ -2,7 +2,7 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.CrmSimulate;
 
-/// <summary>What is to be done, in short: the "Transition Summary" of `crm_simulate`.</summary>
+/// <summary>Writes the "Transition Summary" of <c>crm_simulate</c>, a short list of the planned changes.</summary>
 internal static class SummaryText
 {
     private const int LeastWidth = 5;
@@ -116,7 +116,7 @@ internal static class SummaryText
     {
         foreach (var action in resource.Actions)
         {
-            // One that nobody planned, but others wait for, has no node of its own.
+            // An action that was created only to satisfy an ordering has no node.
             if (action.Is(task) && action.IntervalMs == 0
                 && (node is null || action.Node == node || action.Node is null))
             {
@@ -256,7 +256,7 @@ internal static class SummaryText
         }
     }
 
-    /// <summary>A role as people read it.</summary>
+    /// <summary>Returns a role's display name.</summary>
     public static string RoleName(Role role) => role switch
     {
         Role.Stopped => "Stopped",

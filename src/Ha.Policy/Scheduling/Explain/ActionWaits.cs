@@ -5,10 +5,10 @@ using Ha.Policy.Scheduling.Ordering;
 
 namespace Ha.Policy.Scheduling.Explain;
 
-/// <summary>What actions wait for, and what stands in the way of those that cannot run. Reads a finished run.</summary>
+/// <summary>Explains, from a finished run, what actions wait for and what blocks the unrunnable ones.</summary>
 internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<PolicyAction, Why>? hold)
 {
-    // Longer ways from an action to what holds it back are of no use to a person.
+    // Limits the search for a cause. A longer chain of dependencies would not help the user.
     private const int VisitLimit = 2_000;
 
     private const OrderKind Blocking = OrderKind.UnrunnableFirstBlocks | OrderKind.Asymmetric
@@ -17,7 +17,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
 
     private Dictionary<PolicyResource, List<PolicyOrder>>? _orders;
 
-    /// <summary>What stands in the way of an action that cannot run.</summary>
+    /// <summary>Returns what blocks an unrunnable action.</summary>
     public Why Blocker(PolicyAction action) =>
         Find(action, [])
         ?? OfColocation(action)
@@ -28,8 +28,8 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
                 ? $"{resource.Id} has no node"
                 : "something that comes before it cannot be done");
 
-    /// <summary>What an action that can run waits for, as the graph has it: fencing, looks, other resources, then its
-    /// own steps.</summary>
+    /// <summary>Returns what a runnable action waits for in the graph. Holds come first, then fencing, the resource's
+    /// probes, other resources, and its own earlier actions.</summary>
     public List<Why> Of(PolicyAction action)
     {
         var waits = new List<(int Rank, int Id, Why Why)>();
@@ -55,7 +55,8 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
         return result;
     }
 
-    /// <summary>The constraint or group that puts one action before another, in brackets; empty for neither.</summary>
+    /// <summary>Returns, in parentheses, the constraint or group that orders two actions; empty if there is
+    /// none.</summary>
     public (string Text, Origin Origin) Relation(PolicyAction first, PolicyAction then)
     {
         if (first.Resource is not { } before || then.Resource is not { } after)
@@ -102,7 +103,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
                 continue;
             }
 
-            // Through what only stands for others, and through its own steps, to what truly holds it back.
+            // Follow pseudo-actions and the resource's own actions back to the root cause.
             if (first.Resource is not { IsPrimitive: true } || first.Resource == action.Resource)
             {
                 deeper ??= Find(first, visited);
@@ -172,7 +173,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
             ? QuorumWhy(run)
             : null;
 
-    /// <summary>That there is no quorum, and what follows.</summary>
+    /// <summary>Returns the cause for lost quorum, with the effect of the no-quorum-policy.</summary>
     public static Why QuorumWhy(PolicyRun run)
     {
         var origin = SettingOrigins.OfOption(run, "no-quorum-policy");
@@ -209,7 +210,8 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
         return new Why(Cause.PartnerCannotStart, $"it goes with {id}, which cannot be there");
     }
 
-    // What is ordered after a whole, is so with each of its parts, though no ordering says it of them.
+    // An ordering on a group or clone also applies to its members and instances, although they have no ordering of
+    // their own.
     private Why? OfCollective(PolicyAction action)
     {
         for (var whole = action.Resource?.Parent; whole is not null; whole = whole.Parent)
@@ -251,7 +253,8 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
         return null;
     }
 
-    // A point that stands for a number of others: so many of them must be able to.
+    // Explains a pseudo-action that is blocked because too few of its predecessors are runnable (clone-min,
+    // require-all=false).
     private Why TooFew(PolicyAction point)
     {
         var firsts = new SortedSet<string>(StringComparer.Ordinal);
@@ -271,7 +274,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
             source?.Origin ?? Origin.None);
     }
 
-    // The constraint that a point of no resource stands for.
+    // Returns the constraint that created a pseudo-action without a resource.
     private Constraint? SourceOf(PolicyAction point)
     {
         foreach (var order in run.Orders)
@@ -285,7 +288,8 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
         return null;
     }
 
-    // Some part of it is, or will be, there.
+    // True if the resource or any descendant is assigned to the node (to any node, if null) and its start is not
+    // blocked.
     private static bool Runs(PolicyResource resource, PolicyNode? node)
     {
         if (resource.IsPrimitive)
@@ -437,7 +441,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
         return false;
     }
 
-    // In an order that does not depend on which constraint was read first.
+    // Sorts the orderings so that the result does not depend on the order of the constraints.
     private static IEnumerable<PolicyLink> InOrder(LinkList links) => links.AsSpan().ToArray()
         .OrderBy(link => link.Action.Is(Tasks.Monitor) ? 1 : 0)
         .ThenBy(link => link.Action.Key, StringComparer.Ordinal)

@@ -5,10 +5,10 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Explain;
 
-/// <summary>Why nothing is done with a resource that was to be managed.</summary>
+/// <summary>Explains why a resource is blocked.</summary>
 internal static class BlockedCauses
 {
-    /// <summary>The first thing that a person should know of it.</summary>
+    /// <summary>Returns the most important cause of the block.</summary>
     public static Why Of(PolicyRun run, PolicyResource resource)
     {
         foreach (var failure in run.Failures)

@@ -5,26 +5,28 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Explain;
 
-/// <summary>A cause with its words and where it was written.</summary>
+/// <summary>A <see cref="Cause"/> code with its explanation and the place in the configuration that causes
+/// it.</summary>
 internal readonly record struct Why(string Code, string Text, Origin Origin = default);
 
-/// <summary>Failed operations in words.</summary>
+/// <summary>Builds the messages that describe failed operations.</summary>
 internal static class FailureTexts
 {
-    /// <summary>What failed, and what the agent said.</summary>
+    /// <summary>Describes the failure, including the agent's exit reason.</summary>
     public static string What(HistoryEntry entry) => entry.Operation
         + (entry.Status == OperationStatus.Timeout ? " timed out" : $" failed with exit code {entry.ExitCode}")
         + Said(entry);
 
-    /// <summary>A failure that would come again on this node, or (exit code 6) on any.</summary>
-    /// <param name="entry">The operation.</param>
-    /// <param name="isBuiltIn">Its agent is part of this program, and so is there.</param>
+    /// <summary>Describes a hard failure, which would recur on this node or, for exit code 6, on every node.</summary>
+    /// <param name="entry">The failed operation.</param>
+    /// <param name="isBuiltIn">True if the agent is built into the daemon and so cannot be missing.</param>
     public static (string Code, string Text) Ban(HistoryEntry entry, bool isBuiltIn)
     {
         var said = Said(entry);
         return (entry.Status, entry.ExitCode) switch
         {
-            // What is missing is said by whoever missed it; a secret is missed before any agent is asked.
+            // The exit reason names what is missing. A missing secret is detected before the agent is called, and its
+            // reason starts with "parameter".
             (OperationStatus.NotInstalled, _) when said.Length > 0
                 && (isBuiltIn || entry.ExitReason.StartsWith("parameter ", StringComparison.Ordinal)) =>
                 (Cause.HostUnfit, $"it cannot run there{said}"),
@@ -40,7 +42,7 @@ internal static class FailureTexts
         };
     }
 
-    /// <summary>That it failed too often on a node to be tried there again.</summary>
+    /// <summary>Describes a ban from a node because the fail count reached migration-threshold.</summary>
     public static Why Threshold(PolicyRun run, PolicyResource resource, PolicyNode node)
     {
         if (run.Reasons is null)
@@ -64,7 +66,8 @@ internal static class FailureTexts
         return new Why(code, text, failure?.Origin ?? Origin.None);
     }
 
-    /// <summary>The youngest failure of a resource on a node, whether it still counts or not; null for none.</summary>
+    /// <summary>Returns a resource's latest failure on a node (on any node, if null), even if it has expired; null if
+    /// there is none.</summary>
     public static HistoryEntry? Last(PolicyRun run, PolicyResource resource, PolicyNode? node)
     {
         HistoryEntry? last = null;
@@ -79,6 +82,7 @@ internal static class FailureTexts
         return last;
     }
 
-    /// <summary>What the agent said, as the end of a sentence; empty for nothing.</summary>
+    /// <summary>Returns the agent's exit reason preceded by a colon, for appending to a message; empty if there is
+    /// none.</summary>
     public static string Said(HistoryEntry entry) => entry.ExitReason.Length > 0 ? $": {entry.ExitReason}" : "";
 }

@@ -6,10 +6,10 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Explain;
 
-/// <summary>Why a node cannot be used, in words.</summary>
+/// <summary>Explains why a node cannot run resources.</summary>
 internal static class NodeCauses
 {
-    /// <summary>The node as a person sees it.</summary>
+    /// <summary>Returns the node's state and its cause, for reports.</summary>
     public static NodePlan PlanOf(PolicyRun run, PolicyNode node)
     {
         var why = Of(run, node);
@@ -28,7 +28,7 @@ internal static class NodeCauses
         };
     }
 
-    /// <summary>What keeps a node from being used; an empty code for nothing.</summary>
+    /// <summary>Returns why a node cannot run resources. The code is empty if it can.</summary>
     public static Why Of(PolicyRun run, PolicyNode node) =>
         node.IsUnclean || node.IsToBeFenced ? new Why(Cause.NodeUnclean, Unclean(run, node))
         : node.IsPending ? new Why(Cause.NodePending, "its program has not joined yet")
@@ -41,7 +41,7 @@ internal static class NodeCauses
             ? new Why(Cause.MaintenanceNode, "it is in maintenance", OriginOf(node, "maintenance"))
         : new Why(Cause.None, "");
 
-    /// <summary>Why a node is unclean, and what stands in the way of its fencing.</summary>
+    /// <summary>Explains why a node is unclean and, if it is not being fenced, what prevents the fencing.</summary>
     public static string Unclean(PolicyRun run, PolicyNode node)
     {
         var reason = Because(run, node);
@@ -57,7 +57,7 @@ internal static class NodeCauses
         return $"{reason}; {whyNot}";
     }
 
-    // What becomes of a lost node where its own watchdog is all there is.
+    // Describes what happens to an unreachable node if its watchdog is the only fencing method.
     private static string Watchdog(PolicyRun run, PolicyNode node)
     {
         var configuration = run.Cib.Configuration;

@@ -4,19 +4,19 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Explain;
 
-/// <summary>What the graph says with the probes of one resource: the same on all nodes but for the node's name and id.
-/// Most of the graph of a first start are probes, so it is made once and repeated.</summary>
-/// <param name="Parameters">The parameters that it tells.</param>
-/// <param name="Meta">The settings of the probe that it tells.</param>
-/// <param name="Head">All before the node.</param>
-/// <param name="Tail">All after it.</param>
+/// <summary>The cached graph XML for one resource's probes, which differs between nodes only in the node's name and ID.
+/// At cluster startup most of the graph is probes, so the text is built once and reused.</summary>
+/// <param name="Parameters">The parameters that the text was built from.</param>
+/// <param name="Meta">The meta attributes that the text was built from.</param>
+/// <param name="Head">The text before the node attributes.</param>
+/// <param name="Tail">The text after the node attributes.</param>
 internal sealed record ProbeText(object Parameters, NameTable? Meta, string Head, string Tail)
 {
     private const string OnNode = "CRM_meta_on_node";
     private const string OnNodeId = "CRM_meta_on_node_uuid";
 
-    /// <summary>Writes it for another node.</summary>
-    /// <returns>False where it is not known yet, or this action has more to say.</returns>
+    /// <summary>Writes the cached text for an action's node.</summary>
+    /// <returns>False if nothing is cached yet or the cached text does not apply to this action.</returns>
     public static bool TryWrite(PolicyRun run, PolicyAction action, XmlText xml)
     {
         if (SettingsOf(run, action)?.Text is not { } text || !ReferenceEquals(text.Meta, action.Meta)
@@ -32,7 +32,7 @@ internal sealed record ProbeText(object Parameters, NameTable? Meta, string Head
         return true;
     }
 
-    /// <summary>Keeps what was written for a first node.</summary>
+    /// <summary>Caches the text that was just written for a probe.</summary>
     public static void Remember(PolicyRun run, PolicyAction action, ReadOnlySpan<char> written)
     {
         if (written.IsEmpty || SettingsOf(run, action) is not { } settings)
@@ -49,7 +49,8 @@ internal sealed record ProbeText(object Parameters, NameTable? Meta, string Head
         }
     }
 
-    // Null for whatever may say more of its node than where it is.
+    // Returns null if the action is not a probe, or if its XML may differ between nodes in more than the node's name
+    // and ID.
     private static OperationSettings? SettingsOf(PolicyRun run, PolicyAction action)
     {
         if (action is not { IsPseudo: false, IntervalMs: 0, Extra: null, Downed: null, Node.IsRemoteKind: false }

@@ -5,10 +5,10 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Explain;
 
-/// <summary>Why instances of promotable clones are promoted, or are not.</summary>
+/// <summary>Explains why instances of promotable clones are or are not promoted.</summary>
 internal static class PromotionCauses
 {
-    /// <summary>What a promotion is for.</summary>
+    /// <summary>Returns the reason for a promotion.</summary>
     public static Why Up(PolicyResource resource)
     {
         var instance = ColocationScores.PromotableOf(resource) ?? resource;
@@ -16,14 +16,14 @@ internal static class PromotionCauses
         return new Why(Cause.PromotionScore, $"it is to be promoted: its promotion score is {score}");
     }
 
-    /// <summary>What a demotion is for.</summary>
+    /// <summary>Returns the reason for a demotion.</summary>
     public static Why Down(PolicyRun run, PolicyResource resource) =>
         resource.NextRoleReason.StartsWith("no-quorum-policy=", StringComparison.Ordinal) ? ActionWaits.QuorumWhy(run)
         : Of(run, resource) is { Code.Length: > 0 } why ? why
         : new Why(Cause.PromotedMax, "another instance is promoted instead");
 
-    /// <summary>Why an instance of a promotable clone is not promoted; an empty code where it is, or where enough are.
-    /// </summary>
+    /// <summary>Returns why an instance is not promoted. The code is empty if it is promoted, or if enough other
+    /// instances are.</summary>
     public static Why Of(PolicyRun run, PolicyResource resource)
     {
         var instance = ColocationScores.PromotableOf(resource);
@@ -39,7 +39,7 @@ internal static class PromotionCauses
                 SettingOrigins.OfMeta(run, resource, "target-role"));
         }
 
-        // That others are promoted is as wanted.
+        // Nothing needs explaining if promoted-max instances are already promoted.
         return clone.PromotedCount >= clone.PromotedMax ? new Why(Cause.None, "") : Unpromoted(run, instance);
     }
 

@@ -5,15 +5,15 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Explain;
 
-/// <summary>Why a primitive is as it is, and why something is done with it: the first thing that a person should know.
-/// Reads a finished run.</summary>
+/// <summary>Determines, from a finished run, the main cause of a primitive's state and the reason for each of its
+/// actions.</summary>
 internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, ActionWaits waits)
 {
     private const int FewNodes = 3;
 
-    /// <summary>The first cause of a resource's not being as wanted; an empty code where it is.</summary>
+    /// <summary>Returns the main cause of a resource not running as configured. The code is empty if it is.</summary>
     /// <param name="resource">A primitive.</param>
-    /// <param name="reasons">Its reasons, those of its nodes among them.</param>
+    /// <param name="reasons">The resource's reasons, including those that concern nodes.</param>
     public Why Main(PolicyResource resource, List<Reason> reasons)
     {
         if (HandsOff(resource) is { } off)
@@ -53,12 +53,12 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             : Placed(resource, reasons);
     }
 
-    // It has a place, and is not started there without quorum.
+    // True if no-quorum-policy=freeze prevents the resource from starting.
     private bool IsFrozen(PolicyResource resource) =>
         !run.HasQuorum && run.Options.NoQuorum == QuorumPolicy.Freeze && resource.ActiveOn.Count == 0
         && resource.Requires != Requirement.Nothing;
 
-    /// <summary>Why a step is taken.</summary>
+    /// <summary>Returns the reason for an action.</summary>
     public Why Of(PolicyAction action) => action.Resource is not { IsPrimitive: true } resource
         ? OfOther(action)
         : action.Task switch
@@ -123,13 +123,13 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             : WithoutFencing() ?? new Why(Cause.Unmanaged, Text);
     }
 
-    /// <summary>True for what is left alone only because the program of its node is on its way back.</summary>
+    /// <summary>Returns true if the resource is unmanaged only because the daemon on its node is restarting.</summary>
     public static bool WaitsForProgram(PolicyRun run, PolicyResource resource) =>
         run is { IsLive: true, Options.IsInMaintenance: false } && resource.ActiveOn.Exists(node => node.IsPending)
         && !ValueText.Truth(resource.Meta.GetValueOrDefault("maintenance"), false)
         && ValueText.Truth(resource.Meta.GetValueOrDefault("is-managed"), true);
 
-    // Fencing is wanted and nothing can fence: nothing is safe to touch.
+    // If fencing is enabled but no fence device is configured, the scheduler leaves all resources unmanaged.
     private Why? WithoutFencing()
     {
         if (!run.Options.IsFencingEnabled || run.HasFencingDevice)
@@ -150,7 +150,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             SettingOrigins.OfOption(run, "fencing-enabled", "stonith-enabled"));
     }
 
-    /// <summary>True for what should be done and cannot be.</summary>
+    /// <summary>Returns true if a start, stop, promote or demote is needed but unrunnable.</summary>
     public static bool IsStuck(PolicyAction action)
     {
         if (action.IsRunnable || action.IsPseudo || action.IntervalMs != 0 || action.Node is null
@@ -159,13 +159,14 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             return false;
         }
 
-        // A start that cannot be is not even asked for.
+        // An unrunnable start is never marked as required, so an optional start of an assigned, inactive resource
+        // counts too.
         return action.Task is Tasks.Start or Tasks.Stop or Tasks.Promote or Tasks.Demote
             && (!action.IsOptional || (action.Is(Tasks.Start) && resource.AssignedTo == action.Node
                 && resource.ActiveOn.Count == 0 && resource.NextRole > Role.Stopped));
     }
 
-    // Of the instances of a clone that are too many, what left is the room for them.
+    // A surplus clone instance is also marked as removed, but its cause is clone-max.
     private Why RemovedWhy(PolicyResource resource)
     {
         for (var each = resource; each is not null; each = each.Parent)
@@ -189,7 +190,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             return new Why(Cause.NodeOffline, $"its node is let go ({resource.NextRoleReason})");
         }
 
-        // A quorum that is lacking holds back starts; here something else keeps it from every node.
+        // Lost quorum only blocks starts, so first check for a ban from all nodes.
         foreach (var reason in reasons)
         {
             if (reason.Node.Length == 0 && reason.Score.IsBan)
@@ -222,8 +223,8 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
                 : new Why(Cause.NodeOffline, "no node is available");
     }
 
-    // Where somebody does not want it says little, as long as there are other nodes: the cause is what keeps it from
-    // those.
+    // Drops the bans on nodes that the configuration excludes anyway, unless no other bans remain. The useful cause is
+    // what keeps the resource off the other nodes.
     private static List<Reason> Open(List<Reason> bans)
     {
         var unwanted = bans
@@ -234,7 +235,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         return others.Count > 0 ? others : bans;
     }
 
-    // The nodes on which the same stands in its way.
+    // Lists the nodes that have the same ban, as text.
     private string Alike(List<Reason> bans, Reason best)
     {
         var names = bans
@@ -249,7 +250,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             : $"{string.Join(", ", names[..^1])} and {names[^1]}";
     }
 
-    // A ban by something of the resource's own says more than a node that is away.
+    // Ranks causes for reporting, lowest first. Causes specific to the resource come before an unavailable node.
     private static int Weight(string code) => code switch
     {
         Cause.BadConfiguration or Cause.OnFailStop or Cause.TicketLost or Cause.ShutdownLock => 0,
@@ -265,7 +266,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         _ => 5,
     };
 
-    // It shall run, and perhaps something is being done for it: what that waits for, or else what it is done for.
+    // For an assigned resource, returns what its next action waits for or, failing that, the reason for that action.
     private Why Placed(PolicyResource resource, List<Reason> reasons)
     {
         var start = Step(resource, Tasks.Start);
@@ -312,7 +313,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         return null;
     }
 
-    /// <summary>It moves: what drives it away, or draws it there.</summary>
+    /// <summary>Explains a move: what pushes the resource off its current node or attracts it to the new one.</summary>
     public Why BetterWhy(PolicyResource resource, List<Reason> reasons, Why otherwise)
     {
         var from = resource.CurrentNode!;
@@ -337,7 +338,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
                 : otherwise;
     }
 
-    // The part that makes the largest difference between two nodes; null where none does.
+    // Returns the score contribution that most favors the new node over the old one; null if there is none.
     private static Reason? Decisive(List<Reason> reasons, string from, string to) => reasons
         .Where(reason => reason.Node == to || reason.Node == from)
         .GroupBy(reason => (reason.Code, reason.Text))
@@ -350,7 +351,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         .Select(part => part.First)
         .FirstOrDefault();
 
-    /// <summary>What a start, stop, promotion, demotion or migration is for.</summary>
+    /// <summary>Returns the reason for a start, stop, promotion, demotion or migration.</summary>
     private Why Change(PolicyResource resource, PolicyAction action)
     {
         if (resource.AssignedTo is null && action.Task is Tasks.Stop or Tasks.Demote)
@@ -415,7 +416,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             }
         }
 
-        // What cannot be started again is stopped all the same.
+        // In a restart, the stop runs even if the start is blocked, so report what blocks the start.
         foreach (var own in resource.Actions)
         {
             if (own.Is(Tasks.Start) && IsStuck(own))
@@ -427,7 +428,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         return RestartedWith(resource) ?? new Why(Cause.WaitsFor, "what it depends on is restarted");
     }
 
-    // Something ordered before it is restarted, and takes it along.
+    // Finds a resource ordered before this one whose restart forces this one to restart.
     private Why? RestartedWith(PolicyResource resource)
     {
         if (Step(resource, Tasks.Start) is not { } start)

@@ -7,9 +7,10 @@ using Ha.Policy.Scheduling.Placement;
 
 namespace Ha.Policy.Scheduling.Explain;
 
-/// <summary>What a finished run decided, and why: the nodes as they are, each primitive as it is and shall be, each
-/// step with what it is for and what it waits for. A pure view of a run that kept its reasons
-/// (<see cref="Scheduler.Run"/>, withReasons); its order does not depend on the order of the input.</summary>
+/// <summary>Explains the decisions of a finished run: the state of each node, the current and planned state of each
+/// primitive, and each action's reason and dependencies. The run must have recorded reasons (see
+/// <see cref="Scheduler.Run"/>). The report does not modify the run, and its order is independent of the input
+/// order.</summary>
 internal sealed class SchedulerReport
 {
     private readonly PolicyRun _run;
@@ -29,31 +30,31 @@ internal sealed class SchedulerReport
         _promotion = ByResource(run.PromotionReasons!);
     }
 
-    /// <summary>The nodes, in the order of the run.</summary>
+    /// <summary>The nodes, in the run's order.</summary>
     public ValueList<NodePlan> Nodes => _run.Nodes.Select(node => NodeCauses.PlanOf(_run, node)).ToValueList();
 
-    /// <summary>The primitives (instances of clones, members of groups), in the order written; then what left the
-    /// configuration. Worked out each time.</summary>
+    /// <summary>All primitives, including clone instances and group members, in configuration order, followed by
+    /// removed resources. Recomputed on each access.</summary>
     public ValueList<ResourcePlan> Resources => InOrder(_run)
         .Select(resource => (resource.IsRemoved, Plan: PlanOf(resource)))
         .Where(each => !each.IsRemoved || !each.Plan.ActiveOn.IsEmpty || !each.Plan.Steps.IsEmpty)
         .Select(each => each.Plan)
         .ToValueList();
 
-    /// <summary>Reads a finished run. The run must have kept its reasons.</summary>
-    /// <param name="run">The run.</param>
-    /// <param name="hold">What holds an action back beside the graph; an empty code for nothing. Null where nothing
-    /// does.</param>
+    /// <summary>Creates a report for a finished run that recorded reasons.</summary>
+    /// <param name="run">The scheduler run.</param>
+    /// <param name="hold">Returns why an action is held apart from the graph's ordering, with an empty code if it is
+    /// not. Null if no actions are held.</param>
     public static SchedulerReport Read(PolicyRun run, Func<PolicyAction, Why>? hold = null)
     {
         Must.Hold(run is { Reasons: not null, PromotionReasons: not null });
         return new SchedulerReport(run, hold);
     }
 
-    /// <summary>One primitive (or instance) as it is and shall be.</summary>
+    /// <summary>Returns the current and planned state of one primitive or instance.</summary>
     public ResourcePlan Of(PolicyResource primitive) => PlanOf(primitive);
 
-    /// <summary>Why an action is in the run.</summary>
+    /// <summary>Returns the reason for an action.</summary>
     public Why WhyOf(PolicyAction action)
     {
         var why = _causes.Of(action);
@@ -66,17 +67,17 @@ internal sealed class SchedulerReport
         {
             Cause.Better => _causes.BetterWhy(resource, ReasonsOf(resource), why),
 
-            // It ends: for the cause that keeps it from running.
+            // For a stop, report the main cause that keeps the resource from running.
             Cause.TargetStopped => _causes.Main(resource, ReasonsOf(resource)),
             _ => why,
         };
     }
 
-    /// <summary>What an action waits for; of one that cannot run, what stands in its way.</summary>
+    /// <summary>Returns what an action waits for or, if it is unrunnable, what blocks it.</summary>
     public IReadOnlyList<Why> WaitsOf(PolicyAction action) =>
         action.IsRunnable ? _waits.Of(action) : [_waits.Blocker(action)];
 
-    /// <summary>Names of nodes, in their order.</summary>
+    /// <summary>Returns the nodes' names, sorted by node index.</summary>
     public static IEnumerable<string> Names(IEnumerable<PolicyNode> nodes) =>
         nodes.OrderBy(node => node.Index).Select(node => node.Name);
 
@@ -104,7 +105,7 @@ internal sealed class SchedulerReport
             places.TryAdd(resource.Id, places.Count);
         }
 
-        // Instances change their places while it is decided who is promoted: their numbers tell the order.
+        // Choosing promotions reorders a clone's instances, so they are sorted by instance number below.
         int PlaceOf(PolicyResource resource) =>
             resource.IsRemoved ? int.MaxValue : places.GetValueOrDefault(resource.Id, int.MaxValue);
         return run.Resources

@@ -4,8 +4,8 @@ using Ha.Policy.Scheduling.Placement;
 
 namespace Ha.Policy.Scheduling.Explain;
 
-/// <summary>The parts of a primitive's scores: its own, those that it has from what it is part of, and what nodes,
-/// quorum and the kinds of things say without anybody's asking.</summary>
+/// <summary>Collects the contributions to a primitive's node scores: its own, those inherited from its parents, and the
+/// implicit ones from node state, quorum and containers.</summary>
 internal static class ScoreParts
 {
     public static List<Reason> Of(PolicyRun run, PolicyResource resource, Dictionary<string, List<Reason>> all)
@@ -48,12 +48,12 @@ internal static class ScoreParts
         }
     }
 
-    // What is said of a whole holds for its parts where it was put into their tables, too; what a group wishes, its
-    // first member carries for all; and where no instance may be, this one may not be.
+    // Decides whether a parent's reason applies to the primitive. A group's location scores apply only to its first
+    // member, and a ban applies only if the primitive is actually banned from that node.
     private static bool IsInherited(
         PolicyRun run, PolicyResource resource, PolicyResource whole, Reason reason, bool isFirst)
     {
-        // What is wished of a bundle is wished of its containers and addresses.
+        // A bundle's location scores apply to its containers and IP addresses, not to its connections.
         if (whole.Kind == ResourceKind.Bundle && resource.RemoteNode is not null && IsWish(reason.Code))
         {
             return false;
@@ -116,7 +116,7 @@ internal static class ScoreParts
         }
     }
 
-    // What runs inside of a bundle's replica has that replica's container beside it.
+    // True if the resource runs in this container, either as a bundle replica's resource or through its launcher.
     private static bool IsBeside(PolicyResource resource, PolicyResource container)
     {
         foreach (var replica in container.Parent?.Bundle?.Replicas ?? [])

@@ -4,11 +4,12 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Explain;
 
-/// <summary>Where a setting was written that a reason speaks of. Nothing is looked up while nobody wants reasons.
-/// </summary>
+/// <summary>Finds the place in the configuration where a setting is defined, for use in reasons. Rules are evaluated
+/// only if reasons were requested.</summary>
 internal static class SettingOrigins
 {
-    /// <summary>A meta attribute: of the resource, of what it is part of, or a default.</summary>
+    /// <summary>Returns the origin of a meta attribute, searching the resource, its parents and the resource
+    /// defaults.</summary>
     public static Origin OfMeta(PolicyRun run, PolicyResource resource, string name)
     {
         if (run.Reasons is null)
@@ -28,7 +29,7 @@ internal static class SettingOrigins
         return Find(run.Cib.Configuration.ResourceDefaults, input, name) ?? Origin.None;
     }
 
-    /// <summary>A cluster option, under its new name or its old one.</summary>
+    /// <summary>Returns the origin of a cluster option, under its current or legacy name.</summary>
     public static Origin OfOption(PolicyRun run, string name, string? oldName = null)
     {
         if (run.Reasons is null)
@@ -41,11 +42,11 @@ internal static class SettingOrigins
         return Find(sets, input, name) ?? (oldName is null ? null : Find(sets, input, oldName)) ?? Origin.None;
     }
 
-    /// <summary>What a resource needs of a node.</summary>
+    /// <summary>Returns the origin of a resource's utilization.</summary>
     public static Origin OfUtilization(PolicyResource resource) =>
         resource.Source.Utilization.IsEmpty ? Origin.None : resource.Source.Utilization[0].Origin;
 
-    /// <summary>The first constraint that lets a resource be looked for on named nodes alone.</summary>
+    /// <summary>Returns the origin of the resource's first constraint with resource-discovery=exclusive.</summary>
     public static Origin OfExclusive(PolicyRun run, PolicyResource resource)
     {
         for (var each = run.Reasons is null ? null : resource; each is not null; each = each.Parent)

@@ -3,8 +3,8 @@ using System.Xml;
 
 namespace Ha.Policy.Scheduling.Graph;
 
-/// <summary>Names and values of one attributes element at a time, sorted by name; of one name the last value stays.
-/// </summary>
+/// <summary>A reusable buffer for the attributes of one action, sorted by name. Setting a name again replaces its
+/// value.</summary>
 internal sealed class AttributeBuffer
 {
     private const string Prefix = "CRM_meta_";
@@ -16,12 +16,12 @@ internal sealed class AttributeBuffer
     private readonly Dictionary<string, string> _metaNames = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _xmlNames = new(StringComparer.Ordinal);
 
-    /// <summary>What it holds until the next element.</summary>
+    /// <summary>The current contents, valid until the buffer is reused.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> Pairs => _pairs;
 
     public void Clear() => _pairs.Clear();
 
-    /// <summary>Begins with pairs that are sorted already.</summary>
+    /// <summary>Replaces the contents with pairs that are already sorted.</summary>
     public void Begin(List<KeyValuePair<string, string>> sorted)
     {
         _pairs.Clear();
@@ -49,7 +49,7 @@ internal sealed class AttributeBuffer
         _pairs.Insert(low, KeyValuePair.Create(name, value));
     }
 
-    /// <summary>Sets what an agent is told as CRM_meta_NAME.</summary>
+    /// <summary>Sets a meta attribute under the name that agents receive, <c>CRM_meta_NAME</c>.</summary>
     public void SetMeta(string name, string value)
     {
         if (!_metaNames.TryGetValue(name, out var whole))
@@ -69,7 +69,7 @@ internal sealed class AttributeBuffer
         }
     }
 
-    // A parameter's name may be none in XML.
+    // A parameter name may not be a valid XML name, so encode it if necessary.
     private string XmlNameOf(string name)
     {
         if (name.AsSpan().IndexOfAnyExcept(s_plain) < 0 && char.IsAsciiLetter(name[0]))

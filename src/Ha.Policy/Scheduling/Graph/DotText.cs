@@ -2,8 +2,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Graph;
 
-/// <summary>The graph as a picture, in DOT: pseudo actions orange, what cannot run red, what is left out
-/// blue.</summary>
+/// <summary>Writes the transition graph in Graphviz DOT format. Pseudo-actions are orange, unrunnable actions red, and
+/// omitted optional actions blue.</summary>
 internal static class DotText
 {
     public static void Write(

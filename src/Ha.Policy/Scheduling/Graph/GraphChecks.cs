@@ -2,11 +2,12 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Graph;
 
-/// <summary>What must hold of every graph: it can be carried out to its end.</summary>
+/// <summary>Checks that a transition graph can be executed to completion.</summary>
 internal static class GraphChecks
 {
-    /// <summary>Looks for an input that is not in the graph, an action that is in it twice, and a loop.</summary>
-    /// <returns>What is wrong, with the actions that it is about; null when nothing is.</returns>
+    /// <summary>Checks for duplicate actions, missing inputs, starts and promotions that should be blocked, and
+    /// cycles.</summary>
+    /// <returns>A description of the first problem, naming its actions; null if there is none.</returns>
     public static string? Fault(IReadOnlyList<Synapse> synapses)
     {
         var places = new Dictionary<PolicyAction, int>(synapses.Count);
@@ -52,7 +53,7 @@ internal static class GraphChecks
         return null;
     }
 
-    // What is ready is taken away until nothing is; what is left waits for itself.
+    // Topological sort: repeatedly remove the ready actions. Any that remain are in a cycle or wait for one.
     private static string? Loop(IReadOnlyList<Synapse> synapses, Dictionary<PolicyAction, int> places)
     {
         var waits = new int[synapses.Count];
@@ -88,7 +89,7 @@ internal static class GraphChecks
         return done == synapses.Count ? null : LoopText(synapses, places, waits);
     }
 
-    // From something that waits, backwards along what is waiting too, until something comes by again.
+    // Follows unfinished inputs backward from a waiting action until an action repeats, which identifies the cycle.
     private static string LoopText(
         IReadOnlyList<Synapse> synapses, Dictionary<PolicyAction, int> places, int[] waits)
     {

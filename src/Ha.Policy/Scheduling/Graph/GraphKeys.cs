@@ -3,8 +3,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Graph;
 
-/// <summary>Keys of actions, as agents know them: an anonymous instance has no number there, once some
-/// node has history of it.</summary>
+/// <summary>Builds the action keys and resource IDs that agents see. An anonymous clone instance has no instance number
+/// in them once any node has history for it.</summary>
 internal static class GraphKeys
 {
     public static string OperationKey(PolicyAction action)
@@ -27,15 +27,17 @@ internal static class GraphKeys
             $"{resource.HistoryId}_{action.CancelledTask ?? action.Task}_{action.IntervalMs}");
     }
 
-    /// <summary>Id of a primitive for agents: of an anonymous instance that of its element.</summary>
+    /// <summary>Returns a primitive's ID as agents see it. For an anonymous instance this is the configured
+    /// ID.</summary>
     public static string PrimitiveId(PolicyResource resource) =>
         resource.IsGloballyUnique ? resource.Id : resource.Source.Id;
 
-    /// <summary>Id with the instance's number, under which history knows it, or else under which we do.</summary>
+    /// <summary>Returns the ID with the instance number, using the one from the history if it has a number.</summary>
     public static string LongId(PolicyResource resource) =>
         resource.IsHistoryFound && resource.HistoryId != PrimitiveId(resource) ? resource.HistoryId : resource.Id;
 
-    /// <summary>Name of a primitive in the lines of an execution: the short id, once some history has it.</summary>
+    /// <summary>Returns the name of a primitive for simulation output: the ID without the instance number if any
+    /// history uses that ID.</summary>
     public static string ShownName(PolicyResource resource)
     {
         var id = PrimitiveId(resource);

@@ -2,11 +2,12 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Graph;
 
-/// <summary>Takes circles out of a graph: what waits for itself would never happen. In each circle the ordering goes
-/// that matters least; orders that people wrote as musts stay, even where they contradict each other.</summary>
+/// <summary>Breaks cycles in the transition graph, because actions in a cycle would never run. Removes the least
+/// important ordering of each cycle. Configured mandatory orderings are kept even if they contradict each other, apart
+/// from the cases in <see cref="HostOrders"/>.</summary>
 internal static class GraphLoops
 {
-    // More circles than a cluster has that works at all.
+    // Exceeds the number of cycles in any workable configuration.
     private const int MostBroken = 1000;
 
     public static void Break(List<Synapse> synapses)
@@ -43,8 +44,8 @@ internal static class GraphLoops
         }
     }
 
-    // By id of the action: its place among the synapses, and how many inputs it still waits for once all that can be
-    // done is done. Null when everything can.
+    // Runs a topological sort. Returns each action's synapse index (by action ID) and each synapse's number of inputs
+    // that can never finish; null if the graph has no cycle.
     private static (int[] Places, int[] Counts)? Waiting(List<Synapse> synapses)
     {
         var places = new int[synapses.Count == 0 ? 0 : synapses.Max(synapse => synapse.Action.Id) + 1];
@@ -55,7 +56,7 @@ internal static class GraphLoops
             places[synapses[place].Action.Id] = place;
         }
 
-        // Who follows whom, all in one array: those of one place stand together.
+        // Build the successor lists in one array, with each synapse's successors stored contiguously.
         foreach (var synapse in synapses)
         {
             for (var index = 0; index < synapse.Inputs.Count; index++)
@@ -103,7 +104,8 @@ internal static class GraphLoops
         return done == synapses.Count ? null : (places, counts);
     }
 
-    // From each that waits, backwards along what waits too, until something comes by again: that is a circle.
+    // Finds a cycle by following unfinished inputs backward until an action repeats, and returns its least important
+    // removable ordering.
     private static (int Place, PolicyAction Input)? Weakest(
         List<Synapse> synapses, (int[] Places, int[] Counts) waiting)
     {
@@ -135,7 +137,7 @@ internal static class GraphLoops
         return null;
     }
 
-    // How much an ordering matters: the least goes first.
+    // Returns the importance of an ordering. The lowest value is removed first, and int.MaxValue is never removed.
     private static int Weight(PolicyAction action, PolicyAction input)
     {
         var kind = OrderKind.None;
@@ -144,25 +146,25 @@ internal static class GraphLoops
             kind |= link.Action == input ? link.Kind : OrderKind.None;
         }
 
-        // An order among what may migrate is no stronger than another.
+        // IfFirstUnmigratable does not change the importance of an ordering.
         kind &= ~OrderKind.IfFirstUnmigratable;
         return kind switch
         {
-            // It was looked for something that cannot be there yet.
+            // An optional ordering after a probe, which may be for a resource that cannot be active yet.
             OrderKind.Ordered when input.Is(Tasks.Monitor) && !action.Is(Tasks.Start) => 0,
-            // Two are not done at once: that holds by the rest of the circle, too.
+            // A serialization: the rest of the cycle already keeps the two actions from overlapping.
             OrderKind.Ordered | OrderKind.Serialize => 1,
             OrderKind.Ordered when !action.IsPseudo && !input.IsPseudo => 2,
             OrderKind.Ordered => 3,
-            // What is in a guest has stopped only when the guest has; a node's room is free before it is used; a
-            // monitor ends only once its node is in reach again; one of several is waited for where others are left.
+            // Weight 4 covers: a stop in a guest that waits for the guest's fencing, a wait for free capacity, the
+            // cancellation of a monitor, and one input of a minimum-count ordering that has enough other inputs.
             OrderKind.GuestAllowed or (OrderKind.GuestAllowed | OrderKind.Ordered) => 4,
             OrderKind.IfOnSameNodeOrTarget => 4,
             _ when action.Is(Tasks.Cancel) => 4,
             _ when (kind & OrderKind.MinRunnable) != 0 && action.RunnableBefore > action.RequiredRunnableBefore => 4,
-            // A node is unfenced after what stops there.
+            // Unfencing is ordered after the stops on the node.
             _ when action.Is(Tasks.Fence) && (kind & OrderKind.IfOnSameNode) != 0 => 5,
-            // One of several is waited for, though only those are left that wait themselves.
+            // An input of a minimum-count ordering that has no spare inputs.
             _ when (kind & OrderKind.MinRunnable) != 0 => 6,
             _ => int.MaxValue,
         };

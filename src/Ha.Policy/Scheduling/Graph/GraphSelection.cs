@@ -2,17 +2,17 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Graph;
 
-/// <summary>An action that is to be done, and what it waits for.</summary>
+/// <summary>An action in the transition graph, with its inputs and priority.</summary>
 internal sealed record Synapse(PolicyAction Action, IReadOnlyList<PolicyAction> Inputs, int Priority);
 
-/// <summary>Which actions make the graph, and which orderings are inputs there.</summary>
+/// <summary>Selects the actions that form the transition graph and the orderings that become their inputs.</summary>
 internal static class GraphSelection
 {
     private const OrderKind HarmlessKinds =
         OrderKind.FirstImpliesThenGraphed | OrderKind.ThenImpliesFirstGraphed | OrderKind.Ordered;
 
-    /// <summary>The synapses: resources in their order, newest action first; then what belongs to no resource.
-    /// </summary>
+    /// <summary>Returns the synapses: by resource, with the newest action first, followed by the actions that belong to
+    /// no resource.</summary>
     public static List<Synapse> Select(PolicyRun run)
     {
         BreakLoopsOfRoom(run);
@@ -103,9 +103,8 @@ internal static class GraphSelection
             new Synapse(action, InputsOf(action), Math.Max(action.Resource?.Priority ?? 0, action.Priority)));
     }
 
-    /// <summary>What an action waits for in the graph, by id. Several orderings between two actions count as one of all
-    /// their kinds. Changes nothing.</summary>
-    /// <param name="action">The one that waits.</param>
+    /// <summary>Returns an action's inputs in the graph, sorted by ID. Several orderings between the same two actions
+    /// count as one with their combined flags. Has no side effects.</summary>
     public static IReadOnlyList<PolicyAction> InputsOf(PolicyAction action)
     {
         if (action.Before.Count == 0)
@@ -148,7 +147,7 @@ internal static class GraphSelection
             return false;
         }
 
-        // Of what is unmanaged only the watching goes on, or ends.
+        // For an unmanaged resource, only monitors and their cancellations are included.
         if (action.Resource is { IsManaged: false } && !action.Is(Tasks.Monitor) && action.IntervalMs == 0)
         {
             return false;
@@ -183,13 +182,14 @@ internal static class GraphSelection
 
         if (kind == OrderKind.Ordered && input.IsMigratable && input.Is(Tasks.Stop))
         {
-            // The stop that ends a migration takes nothing down: who only wants an order need not wait for it.
+            // The stop that completes a migration does not interrupt the resource, so an optional ordering need not
+            // wait for it.
             return false;
         }
 
         if (kind == OrderKind.IfOnSameNodeOrTarget)
         {
-            // What is moved away from makes room where the resource goes, not where the migration begins.
+            // A migration needs free capacity on its target node, not on the source node where migrate_to runs.
             var node = action.Resource is { } moved && action.Is(Tasks.MigrateTo) ? moved.AssignedTo : action.Node;
             if (input.Node != node || input.IsOptional)
             {
@@ -212,8 +212,8 @@ internal static class GraphSelection
         return input.IsInGraph || BelongsInGraph(input);
     }
 
-    // What is done in a guest ends with the guest: its container cannot be made to wait for it by a constraint, or the
-    // two would wait for each other.
+    // True if the input runs inside the container's guest node. A constraint cannot make the container wait for such an
+    // action, because the two would deadlock.
     private static bool IsInsideOf(PolicyAction input, PolicyResource? container) =>
         container is not null && input.Node is { IsGuest: true, RemoteResource: { } connection }
         && connection.Launcher == container && input.Resource is { } inner && inner != connection
@@ -240,7 +240,7 @@ internal static class GraphSelection
         }
     }
 
-    // Two that change places: not both can wait for the room that the other one leaves.
+    // Detects a cycle such as two resources that swap nodes, each waiting for the capacity that the other frees.
     private static bool LeadsBack(PolicyAction from, PolicyAction to, int walk)
     {
         if (from == to)

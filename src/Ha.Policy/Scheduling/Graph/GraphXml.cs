@@ -4,7 +4,7 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Graph;
 
-/// <summary>A transition graph as XML, in the form that Pacemaker's tools read.</summary>
+/// <summary>Writes a transition graph in the XML format that Pacemaker's tools read.</summary>
 internal static class GraphXml
 {
     public static void Write(PolicyRun run, IReadOnlyList<Synapse> synapses, TextWriter text)
@@ -73,7 +73,7 @@ internal static class GraphXml
         xml.Open(action.IsPseudo ? "pseudo_event" : isEvent ? "crm_event" : "rsc_op");
         if (action.Is(Tasks.LrmDelete))
         {
-            // The history alone goes; nobody is asked to forget the resource.
+            // Delete only the history in the CIB; the node's executor is not involved.
             xml.Attribute("mode", "cib");
         }
 
@@ -166,7 +166,8 @@ internal static class GraphXml
         xml.Close();
     }
 
-    /// <summary>The node whose connection carries an action on a remote or guest node; null for other nodes.</summary>
+    /// <summary>Returns the cluster node that routes an action to a remote or guest node; null for actions on other
+    /// nodes.</summary>
     public static PolicyNode? RouterOf(PolicyRun run, PolicyAction action) =>
         action.Node is { IsRemoteKind: true } ? RemoteConnections.HostFor(run, action) : null;
 }

@@ -2,17 +2,16 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Graph;
 
-/// <summary>A guest's host that is to start after a clone with an instance in that very guest, and to stop before it:
-/// the two would wait for each other for good. The order holds for the instances elsewhere; the one inside follows the
-/// host. So it is with the connection of a remote node, and with a single resource in the guest of a host that is to
-/// follow it.</summary>
+/// <summary>Resolves deadlocks in which a guest node's container is ordered after a clone that has an instance inside
+/// that guest. The ordering is kept for the instances on other nodes, and the instance inside the guest follows the
+/// container. The same applies to a remote node's connection, and to a single resource inside the guest.</summary>
 internal static class HostOrders
 {
-    /// <summary>Looks for one such order among what waits in a circle, and has it hold for less.</summary>
+    /// <summary>Finds one such ordering among the actions in a cycle and relaxes it.</summary>
     /// <param name="synapses">The graph.</param>
-    /// <param name="places">Place among them, by id of the action.</param>
-    /// <param name="waits">By place: how much it still waits for once all that can be done is done.</param>
-    /// <returns>False when there is none.</returns>
+    /// <param name="places">Each action's synapse index, by action ID.</param>
+    /// <param name="waits">For each synapse, the number of inputs that can never finish.</param>
+    /// <returns>False if there is no such ordering.</returns>
     public static bool Loosen(List<Synapse> synapses, int[] places, int[] waits)
     {
         HashSet<PolicyAction> Behind(PolicyAction action) => BehindOf(action, synapses, places);
@@ -61,7 +60,7 @@ internal static class HostOrders
         return false;
     }
 
-    // Whatever people wrote: a host starts before what starts in its guest, and stops after it.
+    // Regardless of constraints, a container must start before the resources in its guest node and stop after them.
     private static bool IsBackwards(PolicyAction first, PolicyAction then) =>
         (first.Is(Tasks.Start) && then.Is(Tasks.Start) && IsHostOf(then.Resource, first.Node))
         || (first.Is(Tasks.Stop) && then.Is(Tasks.Stop) && IsHostOf(first.Resource, then.Node));
@@ -80,8 +79,9 @@ internal static class HostOrders
     private static void Order(PolicyAction first, PolicyAction then) =>
         then.Before.Add(new PolicyLink { Action = first, Kind = OrderKind.Ordered });
 
-    // The one of the two that comes first waits for the other one, by a part of the whole in the host's guest. For the
-    // host may stand what it waits for in turn, or what waits for it as it stops.
+    // True if a group's or clone's pseudo-action and the host action wait for each other through a member or instance
+    // that runs in the host's guest node. The host action may also belong to a resource that starts before the
+    // container or stops after it.
     private static bool IsWholeWithPartIn(
         PolicyAction whole, PolicyAction host, PolicyAction first, Func<PolicyAction, HashSet<PolicyAction>> behind) =>
         whole is { IsPseudo: true, Resource: { } resource }
@@ -93,7 +93,7 @@ internal static class HostOrders
                 && behind(first == whole ? part : first).Any(
                     action => action.Resource == container && action.Is(host.Task)))));
 
-    // All that comes before an action in the graph.
+    // Returns all direct and indirect predecessors of an action in the graph.
     private static HashSet<PolicyAction> BehindOf(PolicyAction action, List<Synapse> synapses, int[] places)
     {
         var behind = new HashSet<PolicyAction>();

@@ -3,7 +3,7 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Graph;
 
-/// <summary>Operations that are under way on nodes that can be heard, by resource.</summary>
+/// <summary>An index by resource of the non-recurring operations that are pending on online nodes.</summary>
 internal sealed class PendingIndex
 {
     private readonly Dictionary<(string History, int Node), HistoryEntry> _entries = [];
@@ -27,8 +27,8 @@ internal sealed class PendingIndex
         }
     }
 
-    /// <summary>What is under way with an instance; null for nothing. Instances that are alike are told apart by their
-    /// nodes.</summary>
+    /// <summary>Returns a resource's pending operation and its node; null if there is none. Anonymous clone instances
+    /// are distinguished by their nodes.</summary>
     public (HistoryEntry Entry, PolicyNode Node)? Of(PolicyResource resource)
     {
         if (_entries.Count == 0)
@@ -49,7 +49,7 @@ internal sealed class PendingIndex
         return null;
     }
 
-    /// <summary>A look for it is under way on this node.</summary>
+    /// <summary>Returns true if a probe of the resource is pending on the node.</summary>
     public bool IsProbing(PolicyResource resource, PolicyNode node) =>
         _entries.TryGetValue((resource.HistoryId, node.Index), out var entry) && entry.Operation == Tasks.Monitor;
 }

@@ -4,7 +4,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Graph;
 
-/// <summary>The graph as a list for people: real steps alone, each with its place in the order.</summary>
+/// <summary>Converts the transition graph into a list of steps for display, numbered in execution order and without
+/// pseudo-actions or notifications.</summary>
 internal static class StepOrder
 {
     public static ValueList<PlannedStep> Of(PolicyRun run, List<Synapse> synapses, SchedulerReport report)
@@ -46,8 +47,8 @@ internal static class StepOrder
     private static bool IsShown(PolicyAction action) =>
         !action.IsPseudo && action.Node is not null && !action.Is(Tasks.Notify);
 
-    // The longest way to it, over real steps; points that only stand for others add nothing. No recursion: chains may
-    // be as long as a configuration makes them.
+    // Returns the length of the longest path to the action, counting only displayed actions. Iterative, because chains
+    // can be arbitrarily long.
     private static int LevelOf(
         PolicyAction asked, Dictionary<PolicyAction, Synapse> synapses, Dictionary<PolicyAction, int> levels)
     {
@@ -59,7 +60,7 @@ internal static class StepOrder
             var inputs = synapses.TryGetValue(action, out var synapse) ? synapse.Inputs : [];
             if (!isLeaving)
             {
-                // Zero while it is open: a way that leads back to it counts for nothing.
+                // The level stays zero while the action is being visited, so a cycle adds nothing.
                 if (!levels.TryAdd(action, 0))
                 {
                     continue;

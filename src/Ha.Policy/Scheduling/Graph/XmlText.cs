@@ -3,8 +3,8 @@ using System.Globalization;
 
 namespace Ha.Policy.Scheduling.Graph;
 
-/// <summary>Indented XML of elements and attributes, written as it comes. A graph of a large cluster is millions of
-/// attributes: a general writer would spend most of a plan's time on them.</summary>
+/// <summary>A minimal streaming writer for indented XML. The graph of a large cluster has millions of attributes, and a
+/// general-purpose writer would take most of the planning time.</summary>
 internal sealed class XmlText(TextWriter text)
 {
     private const int BufferCharacters = 16 * 1024;
@@ -20,21 +20,23 @@ internal sealed class XmlText(TextWriter text)
     private long _handedOn;
     private bool _isTagOpen;
 
-    /// <summary>How much was written so far.</summary>
+    /// <summary>The number of characters written so far.</summary>
     public long Length => _handedOn + _count;
 
-    /// <summary>What was written since there was so much of it; empty where it is not at hand any more.</summary>
+    /// <summary>Returns the text written since the given <see cref="Length"/>; empty if part of it has already been
+    /// flushed.</summary>
     public ReadOnlySpan<char> Since(long length) =>
         length < _handedOn ? default : _buffer.AsSpan(0, _count)[(int)(length - _handedOn)..];
 
-    /// <summary>Adds what was written before: the rest of a tag, and elements after it.</summary>
+    /// <summary>Appends previously generated XML verbatim. It must complete the open tag and may contain further
+    /// elements.</summary>
     public void Again(string written)
     {
         Put(written);
         _isTagOpen = false;
     }
 
-    /// <summary>Begins an element inside of the one that is open.</summary>
+    /// <summary>Starts an element inside the current one.</summary>
     public void Open(string name)
     {
         FinishTag();
@@ -49,7 +51,7 @@ internal sealed class XmlText(TextWriter text)
         _isTagOpen = true;
     }
 
-    /// <summary>Ends the element that was opened last.</summary>
+    /// <summary>Ends the current element.</summary>
     public void Close()
     {
         var name = _open.Pop();
@@ -66,7 +68,7 @@ internal sealed class XmlText(TextWriter text)
         Put('>');
     }
 
-    /// <summary>Adds an attribute to the element that was opened last, before anything is put into it.</summary>
+    /// <summary>Adds an attribute to the current element. Must be called before any child element is added.</summary>
     public void Attribute(string name, string value)
     {
         if (name.Length + value.Length > BufferCharacters / 2 || value.AsSpan().IndexOfAny(s_special) >= 0)
@@ -89,7 +91,7 @@ internal sealed class XmlText(TextWriter text)
         _count += name.Length + value.Length + 4;
     }
 
-    /// <summary>Adds an attribute with a whole number.</summary>
+    /// <summary>Adds an attribute with an integer value.</summary>
     public void Attribute(string name, long value)
     {
         Begin(name);
@@ -99,7 +101,7 @@ internal sealed class XmlText(TextWriter text)
         Put('"');
     }
 
-    /// <summary>Hands on what is still held back.</summary>
+    /// <summary>Writes the buffered text to the underlying writer.</summary>
     public void Flush()
     {
         text.Write(_buffer, 0, _count);
@@ -154,7 +156,7 @@ internal sealed class XmlText(TextWriter text)
                     Put(character switch { '\t' => "&#x9;", '\n' => "&#xA;", _ => "&#xD;" });
                     break;
                 case < ' ' or '\ufffe' or '\uffff':
-                    // XML has no way to say these.
+                    // XML cannot represent these characters, even escaped.
                     Put('\ufffd');
                     break;
                 default:

@@ -2,7 +2,7 @@ using System.Collections;
 
 namespace Ha.Policy.Scheduling.Model;
 
-/// <summary>The actions of one resource in the order of their making, and beside it by key.</summary>
+/// <summary>The actions of one resource in creation order, with an index by key.</summary>
 internal sealed class ActionList : IEnumerable<PolicyAction>
 {
     private readonly List<PolicyAction> _all = [];
@@ -26,8 +26,8 @@ internal sealed class ActionList : IEnumerable<PolicyAction>
         }
     }
 
-    /// <summary>Those of one key, the oldest first; null for none. A resource has few keys: going through them costs
-    /// less than a hash.</summary>
+    /// <summary>Returns the actions with a key, oldest first; null if there are none. A resource has few keys, so a
+    /// linear search is faster than hashing.</summary>
     public List<PolicyAction>? WithKey(string key)
     {
         foreach (var same in _byKey)
@@ -43,8 +43,8 @@ internal sealed class ActionList : IEnumerable<PolicyAction>
         return null;
     }
 
-    /// <summary>Those that start, stop, promote or demote this resource, or say that it is done, which have one key
-    /// each: they are asked for so often that it is remembered where they are.</summary>
+    /// <summary>Returns the resource's start, stop, promote or demote actions, or the matching completion
+    /// pseudo-actions. Each of these tasks has one key, and the lookup is cached because it is very frequent.</summary>
     public List<PolicyAction>? WithTask(PolicyResource resource, string task)
     {
         ref var known = ref _byTask[task switch
@@ -73,8 +73,8 @@ internal sealed class ActionList : IEnumerable<PolicyAction>
     IEnumerator IEnumerable.GetEnumerator() => _all.GetEnumerator();
 }
 
-/// <summary>One side of the orderings of an action. A value without an array of its own while it is empty: most actions
-/// of a large cluster are probes, with nothing before them.</summary>
+/// <summary>The incoming or outgoing orderings of an action. This is a struct that allocates nothing while empty,
+/// because most actions in a large cluster are probes with no predecessors.</summary>
 internal struct LinkList
 {
     private PolicyLink[]? _links;
@@ -102,8 +102,8 @@ internal struct LinkList
     public readonly ReadOnlySpan<PolicyLink>.Enumerator GetEnumerator() => AsSpan().GetEnumerator();
 }
 
-/// <summary>Names and values of one action: a handful, so they are gone through. Nearly all actions of a large cluster
-/// are probes that expect the same: they share one table, so a table never changes.</summary>
+/// <summary>An immutable table of an action's meta attributes, searched linearly because it is small. It is immutable
+/// so that it can be shared: most actions in a large cluster are probes with the same expected result.</summary>
 internal sealed class NameTable
 {
     private static readonly NameTable s_empty = new([]);
@@ -114,7 +114,7 @@ internal sealed class NameTable
 
     private NameTable(KeyValuePair<string, string>[] pairs) => _pairs = pairs;
 
-    /// <summary>The value of a name that must be there.</summary>
+    /// <summary>The value for a name. Throws if the name is not set.</summary>
     public string this[string name] => GetValueOrDefault(name) ?? throw new KeyNotFoundException(name);
 
     public string? GetValueOrDefault(string name)
@@ -130,7 +130,7 @@ internal sealed class NameTable
         return null;
     }
 
-    /// <summary>A table that says this, too; in place of what it said of the name before.</summary>
+    /// <summary>Returns a table with the value added, replacing any existing value for the name.</summary>
     public static NameTable With(NameTable? table, string name, string value)
     {
         var pairs = (table ?? s_empty)._pairs;
@@ -145,7 +145,8 @@ internal sealed class NameTable
         return new NameTable(changed);
     }
 
-    /// <summary>A table that says all of this, too. The names in it differ from each other.</summary>
+    /// <summary>Returns a table with the given pairs added, replacing existing values. The names in
+    /// <paramref name="more"/> must be distinct.</summary>
     public static NameTable With(NameTable? table, KeyValuePair<string, string>[] more)
     {
         var pairs = (table ?? s_empty)._pairs;
@@ -167,7 +168,7 @@ internal sealed class NameTable
         return new NameTable(changed);
     }
 
-    /// <summary>In the order in which the names came.</summary>
+    /// <summary>Enumerates the pairs in insertion order.</summary>
     public ReadOnlySpan<KeyValuePair<string, string>>.Enumerator GetEnumerator() =>
         new ReadOnlySpan<KeyValuePair<string, string>>(_pairs).GetEnumerator();
 }

@@ -4,7 +4,7 @@ using Ha.Policy.Scheduling.Actions;
 
 namespace Ha.Policy.Scheduling.Model;
 
-/// <summary>Makes actions, one for each resource, key and node, and orders them.</summary>
+/// <summary>Creates, finds and orders actions. An action is identified by its resource, key and node.</summary>
 internal static class ActionTable
 {
     public static string Key(string resource, string task, int intervalMs) =>
@@ -12,8 +12,8 @@ internal static class ActionTable
             ? string.Concat(resource, "_", task, "_0")
             : string.Create(CultureInfo.InvariantCulture, $"{resource}_{task}_{intervalMs}");
 
-    /// <summary>The action of this key on this node, made where it is not there yet. Asking for a required one makes an
-    /// optional one required, never the other way.</summary>
+    /// <summary>Returns the action with this key on this node, creating it if needed. A request can make an optional
+    /// action required, but not the reverse.</summary>
     public static PolicyAction Get(
         PolicyRun run, PolicyResource? resource, string key, string task, PolicyNode? node, bool isOptional)
     {
@@ -27,12 +27,12 @@ internal static class ActionTable
         return Add(run, resource, key, task, node, isOptional);
     }
 
-    /// <summary>The action of a resource that does not recur.</summary>
+    /// <summary>Returns a resource's non-recurring action for a task, creating it if needed.</summary>
     public static PolicyAction Get(
         PolicyRun run, PolicyResource resource, string task, PolicyNode? node, bool isOptional) =>
         Get(run, resource, resource.Key(task), task, node, isOptional);
 
-    /// <summary>A new action, whether one of this key exists or not.</summary>
+    /// <summary>Creates an action even if one with this key already exists.</summary>
     public static PolicyAction Add(
         PolicyRun run, PolicyResource? resource, string key, string task, PolicyNode? node, bool isOptional)
     {
@@ -61,7 +61,8 @@ internal static class ActionTable
         return action;
     }
 
-    /// <summary>A pseudo action of a resource: nothing is done, others wait for it.</summary>
+    /// <summary>Returns a pseudo-action, creating it if needed. A pseudo-action does nothing and serves only as an
+    /// ordering point.</summary>
     public static PolicyAction GetPseudo(
         PolicyRun run, PolicyResource? resource, string key, string task, bool isOptional, bool isRunnable)
     {
@@ -71,8 +72,8 @@ internal static class ActionTable
         return action;
     }
 
-    /// <summary>The newest action of this key on this node; without a node given, on any. One that was made for no
-    /// node yet is given the node that is asked for.</summary>
+    /// <summary>Returns the newest action with this key on this node, or on any node if <paramref name="node"/> is
+    /// null. An action that has no node yet also matches and is given this node.</summary>
     public static PolicyAction? Find(PolicyRun run, PolicyResource? resource, string key, PolicyNode? node)
     {
         if (resource is null)
@@ -94,7 +95,7 @@ internal static class ActionTable
         return null;
     }
 
-    /// <summary>The newest action of this key on exactly this node; null for none.</summary>
+    /// <summary>Returns the newest action with this key on exactly this node; null if there is none.</summary>
     public static PolicyAction? FindExact(PolicyResource resource, string key, PolicyNode node)
     {
         var actions = resource.Actions.WithKey(key);
@@ -109,7 +110,8 @@ internal static class ActionTable
         return null;
     }
 
-    /// <summary>The newest action of a task that does not recur; of a node where one is given.</summary>
+    /// <summary>Returns the newest non-recurring action for a task, limited to <paramref name="node"/> if it is
+    /// given.</summary>
     public static PolicyAction? FindTask(PolicyResource resource, string task, PolicyNode? node = null)
     {
         if (task is Tasks.Start or Tasks.Stop or Tasks.Promote or Tasks.Demote
@@ -139,8 +141,9 @@ internal static class ActionTable
         return null;
     }
 
-    /// <summary>Orders two actions, at once. Both must exist.</summary>
-    /// <returns>False when they are ordered already in one of these ways, and nothing changed.</returns>
+    /// <summary>Orders two existing actions immediately.</summary>
+    /// <returns>False if nothing changed, for example because the actions are already ordered with one of these
+    /// flags.</returns>
     public static bool Order(PolicyAction first, PolicyAction then, OrderKind kind)
     {
         if (kind == OrderKind.None || ReferenceEquals(first, then) || AreOrdered(first, then, kind))
@@ -168,7 +171,8 @@ internal static class ActionTable
         return false;
     }
 
-    /// <summary>Notes an ordering whose actions may not exist yet; it is expanded when all actions are made.</summary>
+    /// <summary>Records an ordering whose actions may not exist yet. It is expanded after all actions have been
+    /// created.</summary>
     public static void Order(
         PolicyRun run, PolicyResource? firstResource, string? firstKey, PolicyAction? first,
         PolicyResource? thenResource, string? thenKey, PolicyAction? then, OrderKind kind, Constraint? source = null)
@@ -192,7 +196,7 @@ internal static class ActionTable
         });
     }
 
-    /// <summary>Notes an ordering between tasks of two resources that do not recur.</summary>
+    /// <summary>Records an ordering between non-recurring tasks of two resources.</summary>
     public static void Order(
         PolicyRun run, PolicyResource first, string firstTask, PolicyResource then, string thenTask, OrderKind kind,
         Constraint? source = null) =>

@@ -1,9 +1,10 @@
 namespace Ha.Policy.Scheduling.Model;
 
-/// <summary>May a node be fenced. Source: Pacemaker Explained, "Fencing", and notes on quorum there.</summary>
+/// <summary>Determines whether a node can be fenced. Source: Pacemaker Explained, "Fencing", including its notes on
+/// quorum.</summary>
 internal static class FencingRules
 {
-    // Guests in guests: deeper, histories contradict each other.
+    // Limits the recursion for nested guest nodes. Deeper nesting occurs only if operation histories are inconsistent.
     private const int MaxNesting = 8;
 
     public static bool CanFence(PolicyRun run, PolicyNode node) => CanFence(run, node, 0);
@@ -12,7 +13,7 @@ internal static class FencingRules
     {
         if (node.IsGuest)
         {
-            // A guest is made harmless by stopping its container, wherever that is active.
+            // A guest node is fenced by stopping its container on every host where it is active.
             var launcher = node.RemoteResource!.Launcher!;
             return launcher.ActiveOn.All(
                 host => host.IsOnline || (nesting < MaxNesting && CanFence(run, host, nesting + 1)));

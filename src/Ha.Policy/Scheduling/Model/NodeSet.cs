@@ -1,6 +1,6 @@
 namespace Ha.Policy.Scheduling.Model;
 
-/// <summary>A set of nodes, by their index.</summary>
+/// <summary>A bit set of nodes, keyed by node index.</summary>
 internal sealed class NodeSet(int nodeCount)
 {
     private readonly ulong[] _bits = new ulong[(nodeCount + 63) / 64];

@@ -1,7 +1,7 @@
 namespace Ha.Policy.Scheduling.Model;
 
-/// <summary>Scores by node: which nodes a resource may use at all, and how much it wants each. Scores are plain numbers
-/// with ±1,000,000 for infinity.</summary>
+/// <summary>The nodes that a resource is allowed on, with its score for each, keyed by node index. Scores are integers,
+/// with ±1,000,000 representing ±INFINITY.</summary>
 internal sealed class NodeTable
 {
     private const byte Present = 1;
@@ -25,23 +25,22 @@ internal sealed class NodeTable
         _discovery = (DiscoveryMode[]?)other._discovery?.Clone();
     }
 
-    /// <summary>Length of the table: the number of nodes in the run.</summary>
+    /// <summary>The number of nodes in the run, including those not in the table.</summary>
     public int Length => _scores.Length;
 
-    /// <summary>True when the node is in the table.</summary>
     public bool Has(int node) => _present[node] == Present;
 
-    /// <summary>Score of a node that is in the table; −infinity for one that is not.</summary>
+    /// <summary>The node's score; -INFINITY if the node is not in the table.</summary>
     public int this[int node] => Has(node) ? _scores[node] : Scores.MinusInfinity;
 
-    /// <summary>Puts a node into the table, or changes its score.</summary>
+    /// <summary>Sets a node's score, adding the node to the table if needed.</summary>
     public void Set(int node, int score)
     {
         _present[node] = Present;
         _scores[node] = score;
     }
 
-    /// <summary>Adds to the score of a node that is in the table; does nothing for others.</summary>
+    /// <summary>Adds to a node's score. Does nothing if the node is not in the table.</summary>
     public void Add(int node, int score)
     {
         if (Has(node))
@@ -52,7 +51,7 @@ internal sealed class NodeTable
 
     public void Remove(int node) => _present[node] = 0;
 
-    /// <summary>Instances on the node so far: used while a clone is placed.</summary>
+    /// <summary>Returns the number of clone instances assigned to the node so far.</summary>
     public int CountOn(int node) => _counts?[node] ?? 0;
 
     public void SetCount(int node, int count) => (_counts ??= new int[_scores.Length])[node] = count;
@@ -69,7 +68,7 @@ internal sealed class NodeTable
 
     public NodeTable Copy() => new(this);
 
-    /// <summary>How many nodes are in the table.</summary>
+    /// <summary>The number of nodes in the table.</summary>
     public int Count
     {
         get
@@ -85,19 +84,20 @@ internal sealed class NodeTable
     }
 }
 
-/// <summary>Arithmetic of scores as plain numbers. Source: Pacemaker Explained, "Scores".</summary>
+/// <summary>Score arithmetic on plain integers. Source: Pacemaker Explained, "Scores".</summary>
 internal static class Scores
 {
     public const int Infinity = 1_000_000;
     public const int MinusInfinity = -1_000_000;
 
-    /// <summary>A ban wins, then infinity, then the clipped sum.</summary>
+    /// <summary>Adds two scores. -INFINITY takes precedence over INFINITY, and finite sums are clamped to the valid
+    /// range.</summary>
     public static int Add(int left, int right) =>
         left <= MinusInfinity || right <= MinusInfinity ? MinusInfinity
         : left >= Infinity || right >= Infinity ? Infinity
         : Math.Clamp(left + right, MinusInfinity, Infinity);
 
-    /// <summary>The number, or INFINITY or -INFINITY.</summary>
+    /// <summary>Formats a score as a number, INFINITY or -INFINITY.</summary>
     public static string Text(int score) => score switch
     {
         >= Infinity => "INFINITY",
@@ -105,7 +105,7 @@ internal static class Scores
         _ => score.ToString(System.Globalization.CultureInfo.InvariantCulture),
     };
 
-    /// <summary>Reads a score: INFINITY, or the whole number that the text begins with (2.0 counts as 2).</summary>
+    /// <summary>Parses a score: ±INFINITY, or the integer at the start of the text (so 2.0 is 2).</summary>
     public static int Parse(string? text, int otherwise)
     {
         if (text is null)

@@ -2,86 +2,92 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Policy.Scheduling.Model;
 
-/// <summary>How two actions of an ordering depend on each other. Several may hold at once.</summary>
+/// <summary>Flags that define how the two actions of an ordering, called "first" and "then", depend on each
+/// other.</summary>
 [Flags]
 internal enum OrderKind
 {
     None = 0,
 
-    /// <summary>Only an order: it counts when both happen.</summary>
+    /// <summary>An optional ordering: it applies only if both actions run.</summary>
     Ordered = 1 << 0,
 
-    /// <summary>When the first is required, so is the later.</summary>
+    /// <summary>If "first" is required, "then" is required.</summary>
     FirstImpliesThen = 1 << 1,
 
-    /// <summary>When the later is required, so is the first.</summary>
+    /// <summary>If "then" is required, "first" is required.</summary>
     ThenImpliesFirst = 1 << 2,
 
-    /// <summary>When the later (of a promoted instance) is required, so is the first.</summary>
+    /// <summary>If "then" is required and its resource is promoted, "first" is required.</summary>
     PromotedThenImpliesFirst = 1 << 3,
 
-    /// <summary>While the first cannot run, neither can the later.</summary>
+    /// <summary>If "first" is unrunnable, "then" is unrunnable.</summary>
     UnrunnableFirstBlocks = 1 << 4,
 
-    /// <summary>Only while both are on the same node.</summary>
+    /// <summary>If "first" is required, "then" is required, but only for the instance on the node of "first".</summary>
     FirstImpliesThenOnSameNode = 1 << 5,
 
-    /// <summary>Counts only when both act on the same node.</summary>
+    /// <summary>The ordering applies only if both actions are on the same node.</summary>
     IfOnSameNode = 1 << 6,
 
-    /// <summary>Counts only when the first is required and on the same node.</summary>
+    /// <summary>The ordering applies only if "first" is required and on the same node as "then".</summary>
     IfRequiredOnSameNode = 1 << 7,
 
-    /// <summary>A later that cannot migrate makes the first unable to, too.</summary>
+    /// <summary>If "then" is unrunnable or cannot be part of a migration, "first" is unrunnable.</summary>
     UnmigratableThenBlocks = 1 << 8,
 
-    /// <summary>A later start counts on this stop: a blocked stop blocks it.</summary>
+    /// <summary>"First" is the stop of a restart: a required start makes it required, and a blocked stop blocks the
+    /// start.</summary>
     IntermediateStop = 1 << 9,
 
-    /// <summary>When the first cannot run, the later must.</summary>
+    /// <summary>If "first" is unrunnable, "then" becomes a real action instead of a pseudo-action of a
+    /// migration.</summary>
     FirstElseThen = 1 << 10,
 
-    /// <summary>When the later is required, the first is not needed.</summary>
+    /// <summary>If "then" is required, "first" becomes optional.</summary>
     ThenCancelsFirst = 1 << 11,
 
-    /// <summary>Made by an asymmetric ordering.</summary>
+    /// <summary>The ordering comes from a constraint with symmetrical=false.</summary>
     Asymmetric = 1 << 12,
 
-    /// <summary>Never both at once.</summary>
+    /// <summary>The two actions must not run at the same time.</summary>
     Serialize = 1 << 13,
 
-    /// <summary>The first may act on a guest whose container is not up.</summary>
+    /// <summary>"First" may run on a guest node even if "then" is an action of that guest's container.</summary>
     GuestAllowed = 1 << 14,
 
-    /// <summary>At least a number of the firsts must be able to run (clone-min, require-all=false).</summary>
+    /// <summary>"Then" is runnable only if a minimum number of its "first" actions are (clone-min,
+    /// require-all=false).</summary>
     MinRunnable = 1 << 15,
 
-    /// <summary>When the first is in the graph, so is the later.</summary>
+    /// <summary>If "first" is required and runnable, "then" is included in the graph even if it is optional.</summary>
     FirstImpliesThenGraphed = 1 << 16,
 
-    /// <summary>When the later is in the graph, so is the first.</summary>
+    /// <summary>If "then" is required, "first" is included in the graph even if it is optional.</summary>
     ThenImpliesFirstGraphed = 1 << 17,
 
-    /// <summary>A probe on a remote node nested behind its own connection.</summary>
+    /// <summary>"Then" is the probe of a bundle's remote connection, ordered after the start of its
+    /// container.</summary>
     NestedRemoteProbe = 1 << 18,
 
-    /// <summary>Counts only when the first is no part of a migration.</summary>
+    /// <summary>The ordering applies only if "first" is not part of a migration.</summary>
     IfFirstUnmigratable = 1 << 19,
 
-    /// <summary>Alone: counts only when the first is required, and on the node of the later or where that goes.
-    /// </summary>
+    /// <summary>If this is the only flag, the ordering applies only if "first" is required and on the node of "then",
+    /// or on the target node if "then" is a migration.</summary>
     IfOnSameNodeOrTarget = 1 << 20,
 }
 
-/// <summary>An ordering between two actions, given by action or by resource and key: the actions may not exist yet.
-/// </summary>
+/// <summary>An ordering between two actions. Each side is given either as an action or, because the action may not
+/// exist yet, as a resource and key.</summary>
 internal sealed class PolicyOrder
 {
     public required int Number { get; init; }
 
     public PolicyResource? FirstResource { get; init; }
 
-    /// <summary>Key of the first action (resource_task_interval); null where <see cref="First"/> is given.</summary>
+    /// <summary>The key of the first action (<c>resource_task_interval</c>); null if <see cref="First"/> is
+    /// set.</summary>
     public string? FirstKey { get; init; }
 
     public PolicyAction? First { get; init; }
@@ -94,13 +100,13 @@ internal sealed class PolicyOrder
 
     public OrderKind Kind { get; set; }
 
-    /// <summary>The constraint that it comes from (an order, or a colocation that keeps apart); null where nobody wrote
-    /// it.</summary>
+    /// <summary>The ordering constraint or anti-colocation that this ordering comes from; null if it is
+    /// implicit.</summary>
     public Constraint? Source { get; init; }
 }
 
-/// <summary>Something that may have to be done. While the run goes on its flags change; in the end those that are
-/// required and able to run make the graph.</summary>
+/// <summary>A candidate action in a scheduler run. Its flags change during the run, and the actions that end up
+/// required and runnable form the transition graph.</summary>
 internal sealed class PolicyAction
 {
     private LinkList _before;
@@ -110,65 +116,69 @@ internal sealed class PolicyAction
 
     public PolicyResource? Resource { get; init; }
 
-    /// <summary>Where it is done, or what it is done to; null for pseudo actions without a node.</summary>
+    /// <summary>The node that runs the action or is its target; null for a pseudo-action without a node.</summary>
     public PolicyNode? Node { get; set; }
 
-    /// <summary>One of <see cref="Tasks"/>.</summary>
+    /// <summary>One of the names in <see cref="Tasks"/>.</summary>
     public required string Task { get; set; }
 
-    /// <summary>resource_task_intervalms, or task-node for actions on nodes.</summary>
+    /// <summary>The action key: <c>resource_task_interval</c> with the interval in milliseconds, or <c>task-node</c>
+    /// for an action on a node.</summary>
     public required string Key { get; init; }
 
     public int IntervalMs { get; set; }
 
-    /// <summary>Task to be cancelled, of a cancel action.</summary>
+    /// <summary>For a cancel action, the task that it cancels.</summary>
     public string? CancelledTask { get; set; }
 
-    /// <summary>Why it is required, or cannot run; null for nothing to say.</summary>
+    /// <summary>Why the action is required or unrunnable; null if no reason was recorded.</summary>
     public string? Reason { get; set; }
 
-    /// <summary>Cause code of the reason.</summary>
+    /// <summary>The <see cref="Cause"/> code for <see cref="Reason"/>.</summary>
     public string Code { get; set; } = Cause.None;
 
     public Origin Origin { get; set; }
 
     // ---- flags
 
-    /// <summary>Not needed: nothing changes when it is left out.</summary>
+    /// <summary>True if the action is not required and can be left out of the graph.</summary>
     public bool IsOptional { get; set; }
 
     public bool IsRunnable { get; set; } = true;
 
-    /// <summary>Nothing is done: others wait for it.</summary>
+    /// <summary>True if the action does nothing and serves only as an ordering point.</summary>
     public bool IsPseudo { get; set; }
 
-    /// <summary>It is in the graph though it is optional.</summary>
+    /// <summary>True if the action is included in the graph even if it is optional.</summary>
     public bool IsAlwaysInGraph { get; set; }
 
-    /// <summary>Part of a live migration: may turn into stop and start.</summary>
+    /// <summary>True if the action is part of a live migration. Orderings can clear this flag, which turns the
+    /// migration into a stop and a start.</summary>
     public bool IsMigratable { get; set; }
 
-    /// <summary>Done by the coordinator itself.</summary>
+    /// <summary>True if the coordinator runs the action itself.</summary>
     public bool IsOnCoordinator { get; set; }
 
-    /// <summary>A recurring action that is to be set up afresh.</summary>
+    /// <summary>True if this recurring action must be scheduled again although it is already running.</summary>
     public bool IsRescheduled { get; set; }
 
-    /// <summary>Enough of its firsts can run (see <see cref="OrderKind.MinRunnable"/>).</summary>
+    /// <summary>True if the action is runnable only when enough of its predecessors are. See
+    /// <see cref="OrderKind.MinRunnable"/>.</summary>
     public bool NeedsMinRunnable { get; set; }
 
-    /// <summary>Its settings (meta) are worked out.</summary>
+    /// <summary>True once the interval, requirement and operation definition have been loaded.</summary>
     public bool AreSettingsLoaded { get; set; }
 
     public bool IsInGraph { get; set; }
 
-    /// <summary>Number of the last walk that came by, of <see cref="PolicyRun.NextWalk"/>: finds loops.</summary>
+    /// <summary>The ID of the last graph traversal that visited the action, from <see cref="PolicyRun.NextWalk"/>.
+    /// Prevents endless recursion on cycles.</summary>
     public int Walk { get; set; }
 
-    /// <summary>A stop that finishes a half-done migration: it makes nothing else required.</summary>
+    /// <summary>True if this stop completes a dangling migration. Such a stop does not make other actions
+    /// required.</summary>
     public bool IsDanglingMigration { get; set; }
 
-    /// <summary>Blocked by an unmanaged or blocked resource.</summary>
     public bool IsBlocked { get; set; }
 
     public int RequiredRunnableBefore { get; set; }
@@ -181,33 +191,32 @@ internal sealed class PolicyAction
 
     public FailureResponse OnFailure { get; set; } = FailureResponse.Restart;
 
-    /// <summary>Role that a failure leads to.</summary>
+    /// <summary>The resource's role after this action fails.</summary>
     public Role FailureRole { get; set; } = Role.Unknown;
 
     public OperationDefinition? Definition { get; set; }
 
-    /// <summary>Settings of the operation as agents are told them (CRM_meta_*), without the prefix.</summary>
+    /// <summary>The meta attributes passed to the agent as <c>CRM_meta_*</c>, stored without the prefix.</summary>
     public NameTable? Meta { get; private set; }
 
-    /// <summary>Attributes that go into the graph as they are (parameters that replace the resource's, notify_*).
-    /// </summary>
+    /// <summary>Additional attributes that are written to the graph unchanged and override the resource's
+    /// parameters.</summary>
     public Dictionary<string, string>? Extra { get; set; }
 
-    /// <summary>Nodes that go down with a fencing or a shutdown.</summary>
+    /// <summary>The nodes that this action takes offline.</summary>
     public List<PolicyNode>? Downed { get; set; }
 
-    /// <summary>Priority in the graph: of the action alone.</summary>
+    /// <summary>The action's own priority, before it is combined with the resource's priority in the graph.</summary>
     public int Priority { get; set; }
 
     // ---- relations
 
-    /// <summary>What comes before it.</summary>
+    /// <summary>The orderings to the actions that come before this one.</summary>
     public ref LinkList Before => ref _before;
 
-    /// <summary>What comes after it.</summary>
+    /// <summary>The orderings to the actions that come after this one.</summary>
     public ref LinkList After => ref _after;
 
-    /// <summary>Notifications around it: pseudo actions of the clone.</summary>
     public PolicyAction? PreNotify { get; set; }
 
     public PolicyAction? PreNotified { get; set; }
@@ -229,19 +238,19 @@ internal sealed class PolicyAction
     public override string ToString() => Node is null ? Key : $"{Key} on {Node}";
 }
 
-/// <summary>One side of an ordering between two actions.</summary>
+/// <summary>An ordering as seen from one of its two actions.</summary>
 internal sealed class PolicyLink
 {
-    /// <summary>The other action.</summary>
+    /// <summary>The action at the other end of the ordering.</summary>
     public required PolicyAction Action { get; init; }
 
     public OrderKind Kind { get; set; }
 
-    /// <summary>It is an input in the graph, as far as that is decided.</summary>
+    /// <summary>Whether the ordering has been written to the graph as an input.</summary>
     public LinkState State { get; set; }
 }
 
-/// <summary>What became of an ordering when the graph was written.</summary>
+/// <summary>How an ordering was handled when the graph was written.</summary>
 internal enum LinkState
 {
     Undecided,

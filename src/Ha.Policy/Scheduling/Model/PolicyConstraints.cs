@@ -2,28 +2,29 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Policy.Scheduling.Model;
 
-/// <summary>A location constraint (or one rule of it) on one resource: scores for nodes.</summary>
+/// <summary>The node scores that a location constraint, or one of its rules, gives to one resource.</summary>
 internal sealed class PolicyLocation
 {
     public required string Id { get; init; }
 
     public required PolicyResource Resource { get; init; }
 
-    /// <summary>Only for this role; Unknown for any.</summary>
+    /// <summary>The role that the constraint is limited to; Unknown for all roles.</summary>
     public Role Role { get; init; }
 
     public DiscoveryMode Discovery { get; init; }
 
-    /// <summary>Nodes and what they get.</summary>
+    /// <summary>The nodes and their scores.</summary>
     public List<(PolicyNode Node, int Score)> Nodes { get; } = [];
 
     public Origin Origin { get; init; }
 
-    /// <summary>Cause code of the score.</summary>
+    /// <summary>The <see cref="Cause"/> code reported for these scores.</summary>
     public string Code { get; init; } = Cause.Location;
 }
 
-/// <summary>A dependent that goes where its primary is, or where it is not.</summary>
+/// <summary>A colocation: the dependent resource is placed with its primary resource or, for a negative score, away
+/// from it.</summary>
 internal sealed class PolicyColocation
 {
     public required string Id { get; init; }
@@ -38,19 +39,20 @@ internal sealed class PolicyColocation
 
     public required int Score { get; init; }
 
-    /// <summary>Name of the attribute that must have the same value; #uname for the node itself.</summary>
+    /// <summary>The node attribute whose values are compared. The default, #uname, means the same node.</summary>
     public string NodeAttribute { get; init; } = "#uname";
 
-    /// <summary>The dependent's wishes count for the primary's place.</summary>
+    /// <summary>True if the dependent's node preferences influence the placement of the primary.</summary>
     public bool HasInfluence { get; init; }
 
-    /// <summary>Written by a person (a constraint), not made for a group.</summary>
+    /// <summary>True if the colocation comes from a configured constraint; false if it is implicit, as between group
+    /// members.</summary>
     public bool IsExplicit { get; init; }
 
     public Origin Origin { get; init; }
 }
 
-/// <summary>A resource that needs a ticket.</summary>
+/// <summary>A resource's dependency on a ticket.</summary>
 internal sealed class PolicyTicket
 {
     public required string Id { get; init; }
@@ -63,7 +65,7 @@ internal sealed class PolicyTicket
 
     public Role Role { get; init; }
 
-    /// <summary>stop, demote, fence or freeze.</summary>
+    /// <summary>The loss-policy: stop, demote, fence or freeze.</summary>
     public required string LossPolicy { get; init; }
 
     public Origin Origin { get; init; }

@@ -2,38 +2,39 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Policy.Scheduling.Model;
 
-/// <summary>A node, as this run sees it.</summary>
+/// <summary>A node's state during a scheduler run.</summary>
 internal sealed class PolicyNode
 {
-    /// <summary>Its place in <see cref="PolicyRun.Nodes"/>, and in every table of scores.</summary>
+    /// <summary>The node's index in <see cref="PolicyRun.Nodes"/> and in every score table.</summary>
     public required int Index { get; init; }
 
     public required string Id { get; init; }
 
     public required string Name { get; init; }
 
-    /// <summary>A remote or guest node: managed through a connection that is a resource.</summary>
+    /// <summary>True for a remote or guest node, which is managed through a connection resource.</summary>
     public bool IsRemoteKind { get; set; }
 
-    /// <summary>The connection of a remote or guest node; null otherwise.</summary>
+    /// <summary>The connection resource of a remote or guest node; otherwise null.</summary>
     public PolicyResource? RemoteResource { get; set; }
 
-    /// <summary>Configured as it is; null for a node that only status or a guest's meta attribute names.</summary>
+    /// <summary>The node's entry in the configuration; null if the node appears only in the status or in a guest's meta
+    /// attribute.</summary>
     public Node? Configured { get; set; }
 
-    /// <summary>What is known of it; null for a node that never spoke.</summary>
+    /// <summary>The node's entry in the status; null if the node has never reported.</summary>
     public NodeState? State { get; set; }
 
     public bool IsOnline { get; set; }
 
     public bool IsUnclean { get; set; }
 
-    /// <summary>Nothing was ever heard of it.</summary>
+    /// <summary>True if nothing is known about the node's state.</summary>
     public bool IsUnseen { get; set; } = true;
 
     public bool IsStandby { get; set; }
 
-    /// <summary>In standby because a failure asked for it.</summary>
+    /// <summary>True if the node is in standby because an operation with on-fail=standby failed.</summary>
     public bool IsStandbyByFailure { get; set; }
 
     public bool IsPending { get; set; }
@@ -46,60 +47,61 @@ internal sealed class PolicyNode
 
     public bool IsCoordinator { get; set; }
 
-    /// <summary>Its resources may be looked for (resource-discovery-enabled).</summary>
+    /// <summary>True if resources may be probed on the node (resource-discovery-enabled).</summary>
     public bool IsDiscoveryEnabled { get; set; } = true;
 
-    /// <summary>A remote node: its connection failed, and it is to be fenced before it is used again.</summary>
+    /// <summary>True if this remote node's connection failed, so the node must be fenced before it is used
+    /// again.</summary>
     public bool NeedsRemoteReset { get; set; }
 
-    /// <summary>A remote node: fenced since its last connection.</summary>
+    /// <summary>True if this remote node has been fenced since it was last connected.</summary>
     public bool WasRemoteFenced { get; set; }
 
-    /// <summary>It was unfenced, and must be again before anything that needs it runs there.</summary>
     public bool IsUnfenced { get; set; }
 
-    /// <summary>Why it was asked first that the node be fenced; null while nobody asked.</summary>
+    /// <summary>The reason for the first request to fence the node; null if there is no request.</summary>
     public string? FencingReason { get; set; }
 
-    /// <summary>The fencing may wait for priority-fencing-delay: the node was lost.</summary>
+    /// <summary>True if priority-fencing-delay applies, because the node is fenced for being unreachable.</summary>
     public bool IsFencingDelayed { get; set; }
 
-    /// <summary>Its history was looked at.</summary>
+    /// <summary>True once the node's operation history has been read.</summary>
     public bool IsHistoryRead { get; set; }
 
-    /// <summary>A fencing action for it is in the run.</summary>
+    /// <summary>True if the run contains a fencing action for the node.</summary>
     public bool IsToBeFenced { get; set; }
 
-    /// <summary>Health is not looked at any more (allow-unhealthy-nodes).</summary>
+    /// <summary>The score computed from the node's health attributes.</summary>
     public int HealthScore { get; set; }
 
-    /// <summary>Sum of the priorities of what runs there, for priority-fencing-delay.</summary>
+    /// <summary>The sum of the priorities of the resources active on the node, for priority-fencing-delay.</summary>
     public int Priority { get; set; }
 
-    /// <summary>Permanent and transient attributes with #uname, #id and so on; the transient ones win.</summary>
+    /// <summary>The permanent, transient and built-in (#uname, #id and so on) attributes. Transient values override
+    /// permanent ones.</summary>
     public Dictionary<string, string> Attributes { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Fail counts by resource, as they were read. Owned by <see cref="Ha.Policy.Scheduling.Unpack.FailCounts"/>.</summary>
+    /// <summary>The parsed fail counts by resource. Maintained by <see cref="Unpack.FailCounts"/>.</summary>
     public Dictionary<string, List<(string Instance, int Count, long Last)>>? FailCounts { get; set; }
 
-    /// <summary>Capacities that are left. Null where the node has none.</summary>
+    /// <summary>The remaining capacity by utilization attribute; null if the node defines none.</summary>
     public Dictionary<string, int>? Utilization { get; set; }
 
-    /// <summary>Primitives that are active there, in the order in which they were found.</summary>
+    /// <summary>The primitives that are active on the node, in the order in which they were found.</summary>
     public List<PolicyResource> Running { get; } = [];
 
-    /// <summary>Resources assigned to it so far.</summary>
+    /// <summary>The number of resources assigned to the node so far.</summary>
     public int AssignedCount { get; set; }
 
     public bool IsGuest => IsRemoteKind && RemoteResource?.Launcher is not null;
 
     public bool IsRemote => IsRemoteKind && !IsGuest;
 
-    /// <summary>Resources may be placed there: online, clean, and neither leaving nor set aside.</summary>
+    /// <summary>True if resources may be assigned to the node.</summary>
     public bool IsAvailable => IsOnline && !IsUnclean && !IsStandby && !IsShuttingDown && !IsInMaintenance;
 
-    /// <summary>The score that a resource begins with there. What turns up only in histories, such as one instance too
-    /// many, may not be where a node was found offline or leaving.</summary>
+    /// <summary>A resource's initial score on this node. It is -INFINITY for a cluster node that is offline or shutting
+    /// down, which also bans resources that exist only in the history, such as a surplus clone instance.</summary>
     public int FirstScore => State is not null && !IsRemoteKind && (!IsOnline || IsShuttingDown)
         ? Scores.MinusInfinity
         : Configured?.Score.Value ?? 0;

@@ -4,48 +4,51 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Model;
 
-/// <summary>A resource or an instance of one: what is known of it, and what is decided so far. Stages before the
-/// placement fill the first half, the placement and the actions the rest.</summary>
+/// <summary>A resource or clone instance during a scheduler run: its settings, its current state and the decisions made
+/// so far.</summary>
 internal sealed class PolicyResource
 {
-    /// <summary>Unique: instances of clones carry their number (id:0); members of groups in clones too.</summary>
+    /// <summary>The unique ID. Clone instances and members of cloned groups have an instance suffix, as in
+    /// <c>id:0</c>.</summary>
     public required string Id { get; init; }
 
-    /// <summary>Id under which agents know it: without the number for anonymous clones.</summary>
+    /// <summary>The ID used by agents and in the operation history. For anonymous clones it has no instance
+    /// suffix.</summary>
     public required string HistoryId { get; set; }
 
-    /// <summary>Some node has history of it under <see cref="HistoryId"/>.</summary>
+    /// <summary>True if any node has operation history under <see cref="HistoryId"/>.</summary>
     public bool IsHistoryFound { get; set; }
 
     public required ResourceKind Kind { get; init; }
 
-    /// <summary>The element that it comes from, completed by its template.</summary>
+    /// <summary>The configured resource, merged with its template.</summary>
     public required Resource Source { get; init; }
 
     public PolicyResource? Parent { get; set; }
 
-    /// <summary>Members of a group, instances of a clone, parts of a bundle.</summary>
+    /// <summary>The members of a group, the instances of a clone, or the parts of a bundle.</summary>
     public List<PolicyResource> Children { get; } = [];
 
-    /// <summary>Settings of a clone; null for others.</summary>
+    /// <summary>The clone settings; null if this is not a clone.</summary>
     public CloneSettings? Clone { get; set; }
 
-    /// <summary>Replicas of a bundle; null for others.</summary>
+    /// <summary>The bundle settings and replicas; null if this is not a bundle.</summary>
     public BundleSettings? Bundle { get; set; }
 
-    /// <summary>Meta attributes after rules, templates, parents and defaults.</summary>
+    /// <summary>The effective meta attributes, after applying rules, templates, parents and defaults.</summary>
     public Dictionary<string, string> Meta { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>What it needs of a node.</summary>
+    /// <summary>The capacity that the resource requires, by utilization attribute.</summary>
     public Dictionary<string, int>? Utilization { get; set; }
 
-    /// <summary>The container that a guest node's connection, or what runs inside, lives in; null for none.</summary>
+    /// <summary>The container resource that this guest connection or resource runs in; null if there is none.</summary>
     public PolicyResource? Launcher { get; set; }
 
-    /// <summary>What lives in this container.</summary>
+    /// <summary>The resources whose <see cref="Launcher"/> is this container.</summary>
     public List<PolicyResource> Launched { get; } = [];
 
-    /// <summary>The node that this connection (ocf:pacemaker:remote) makes; null for other resources.</summary>
+    /// <summary>The remote or guest node that this connection resource (ocf:pacemaker:remote) provides; null for other
+    /// resources.</summary>
     public PolicyNode? RemoteNode { get; set; }
 
     public int RemoteReconnectMs { get; set; }
@@ -58,14 +61,15 @@ internal sealed class PolicyResource
 
     public int MigrationThreshold { get; set; } = Scores.Infinity;
 
-    /// <summary>Seconds; 0 for never.</summary>
+    /// <summary>The failure-timeout in seconds; 0 if failures never expire.</summary>
     public long FailureTimeout { get; set; }
 
     public MultipleActive MultipleActive { get; set; }
 
     public bool IsRemoved { get; set; }
 
-    /// <summary>An instance or resource that left while its container stays (removed guest).</summary>
+    /// <summary>True if the resource was removed from the configuration and its history shows that it ran in a
+    /// container.</summary>
     public bool IsRemovedLaunched { get; set; }
 
     public bool IsManaged { get; set; } = true;
@@ -82,112 +86,113 @@ internal sealed class PolicyResource
 
     public bool IsFencingDevice { get; set; }
 
-    /// <summary>What a start waits for, beside its own orderings.</summary>
+    /// <summary>What a start requires in addition to its orderings: nothing, quorum or fencing.</summary>
     public Requirement Requires { get; set; } = Requirement.Fencing;
 
-    /// <summary>Needs its node unfenced (requires=unfencing, or a device that asks for it).</summary>
+    /// <summary>True if the node must be unfenced before the resource is probed or started there.</summary>
     public bool NeedsUnfencing { get; set; }
 
     public bool IsHealthIgnored { get; set; }
 
     public bool IsNotifying => Clone is { IsNotifying: true } || Parent is { IsNotifying: true };
 
-    /// <summary>It belongs to a promotable clone, or is one.</summary>
+    /// <summary>True if this is a promotable clone. False for the clone's instances.</summary>
     public bool IsPromotable => Clone is { IsPromotable: true };
 
-    // ---- what is known
+    // ---- current state
 
     public Role Role { get; set; } = Role.Unknown;
 
-    /// <summary>Role as the history said before anything was decided, where that differs.</summary>
     public Role OriginalRole { get; set; } = Role.Unknown;
 
-    /// <summary>Nodes on which it is active, in the order in which they were found.</summary>
+    /// <summary>The nodes where the resource is active, in the order in which they were found.</summary>
     public List<PolicyNode> ActiveOn { get; } = [];
 
-    /// <summary>Nodes on which its state is known (probed, or never to be looked at).</summary>
+    /// <summary>The nodes where the resource's state is known from the operation history.</summary>
     public NodeSet? KnownOn { get; set; }
 
     public bool HasFailed { get; set; }
 
-    /// <summary>A failure on this node was ignored, and is shown.</summary>
+    /// <summary>True if a failure of the resource was ignored (on-fail=ignore). The status output still shows
+    /// it.</summary>
     public bool HasFailureIgnored { get; set; }
 
     public bool IsStartPending { get; set; }
 
-    /// <summary>Where it is being started; null for nowhere.</summary>
+    /// <summary>The node where a start is pending; null if there is none.</summary>
     public PolicyNode? StartPendingOn { get; set; }
 
-    /// <summary>It is being promoted: that stays in the graph as long as it is wanted.</summary>
+    /// <summary>True if a promote is pending. It stays in the graph as long as the resource is still to be promoted
+    /// there.</summary>
     public bool IsPromotePending { get; set; }
 
-    /// <summary>Operation that is running (start, stop, migrate_to, monitor, ...); null for none.</summary>
+    /// <summary>The pending operation, such as start, stop, migrate_to or monitor; null if there is none.</summary>
     public string? PendingTask { get; set; }
 
     public PolicyNode? PendingNode { get; set; }
 
-    /// <summary>It runs where it should not be running at all (more nodes than wanted).</summary>
+    /// <summary>True if the resource is active on several nodes and multiple-active is stop_unexpected.</summary>
     public bool IsActiveUnexpectedly { get; set; }
 
-    /// <summary>A live migration that is half done: from here.</summary>
+    /// <summary>The source node of a partial live migration.</summary>
     public PolicyNode? MigrationSource { get; set; }
 
-    /// <summary>A live migration that is half done: to here.</summary>
+    /// <summary>The target node of a partial live migration.</summary>
     public PolicyNode? MigrationTarget { get; set; }
 
-    /// <summary>Migrations whose stop at the source is owed: those sources.</summary>
+    /// <summary>The source nodes of migrations that are complete except for the stop on the source.</summary>
     public List<PolicyNode> DanglingMigrations { get; } = [];
 
-    /// <summary>Nodes on which it must be stopped because of what history says, whatever is decided.</summary>
+    /// <summary>The nodes where the operation history requires a stop, regardless of placement.</summary>
     public List<PolicyNode> MustStopOn { get; } = [];
 
-    /// <summary>Nodes on which it must be demoted because of what history says, whatever is decided.</summary>
+    /// <summary>The nodes where the operation history requires a demote, regardless of placement.</summary>
     public List<PolicyNode> MustDemoteOn { get; } = [];
 
-    /// <summary>Seconds since 1970 of the shutdown lock; 0 for none.</summary>
+    /// <summary>The Unix time at which the shutdown lock was set; 0 if there is none.</summary>
     public long LockTime { get; set; }
 
     public PolicyNode? LockNode { get; set; }
 
-    // ---- what is wanted
+    // ---- decisions
 
     public Role NextRole { get; set; } = Role.Unknown;
 
-    /// <summary>Why the next role is what it is (target-role, configuration, ...), for the log.</summary>
+    /// <summary>What determined <see cref="NextRole"/>, for example "target-role".</summary>
     public string NextRoleReason { get; set; } = "";
 
-    /// <summary>Nodes that it may use, with scores.</summary>
+    /// <summary>The nodes that the resource is allowed on, with their scores.</summary>
     public required NodeTable Allowed { get; set; }
 
-    /// <summary>Where it was placed; null for nowhere.</summary>
+    /// <summary>The node that the resource is assigned to; null if there is none.</summary>
     public PolicyNode? AssignedTo { get; set; }
 
-    /// <summary>The score that it had there; 0 where it had no choice.</summary>
+    /// <summary>The resource's score on the assigned node; 0 if the assignment was forced.</summary>
     public int AssignedScore { get; set; }
 
     public bool IsAssigned { get; set; }
 
-    /// <summary>Being placed right now: finds loops of colocations.</summary>
+    /// <summary>True while the resource is being assigned. Detects colocation cycles.</summary>
     public bool IsBeingAssigned { get; set; }
 
-    /// <summary>Its scores are being merged right now: finds loops of colocations.</summary>
+    /// <summary>True while the resource's scores are being merged. Detects colocation cycles.</summary>
     public bool IsBeingMerged { get; set; }
 
-    /// <summary>Order of promotion among instances, and the promotion score as it was worked out.</summary>
+    /// <summary>The instance's final promotion score, which determines the order of promotion.</summary>
     public int PromotionPriority { get; set; } = Scores.MinusInfinity;
 
-    /// <summary>A location constraint lets it be looked for on the nodes that the constraint names, and nowhere else.
-    /// </summary>
+    /// <summary>True if a location constraint with resource-discovery=exclusive limits probes to the nodes that such
+    /// constraints name.</summary>
     public bool HasExclusiveDiscovery { get; set; }
 
     public bool IsStoppedIfFailed { get; set; }
 
-    /// <summary>Something ordered before it failed or restarts, and takes it along.</summary>
+    /// <summary>True while the resource's restart actions are being created.</summary>
     public bool IsRestarting { get; set; }
 
     public bool IsFencedOnRestart { get; set; }
 
-    /// <summary>It is to be reloaded.</summary>
+    /// <summary>True if a reload is scheduled.</summary>
     public bool IsReloading { get; set; }
 
     // ---- relations
@@ -204,22 +209,22 @@ internal sealed class PolicyResource
 
     public ActionList Actions { get; } = new();
 
-    /// <summary>Notifications of a clone, while they are made; null for others. Owned by the notification stage.
-    /// </summary>
+    /// <summary>A clone's notification state, maintained by the notification stage; null for other resources.</summary>
     public object? Notifications { get; set; }
 
-    /// <summary>Scratch for the placement and action stages of this kind of resource.</summary>
     public object? Scratch { get; set; }
 
-    /// <summary>Parameters as they were worked out, by node (−1 for any). Owned by <see cref="Parameters"/>.</summary>
+    /// <summary>The evaluated parameters by node index, with -1 for no specific node. Maintained by
+    /// <see cref="Parameters"/>.</summary>
     public Dictionary<int, SortedDictionary<string, string>>? ParameterCache { get; set; }
 
-    /// <summary>Settings of its operations, as they were worked out. Owned by <see cref="ActionMeta"/>.</summary>
+    /// <summary>The cached settings of the resource's operations. Maintained by <see cref="ActionMeta"/>.</summary>
     public List<OperationSettings>? OperationSettings { get; set; }
 
     private List<(string Task, int IntervalMs, string Key)>? _keys;
 
-    /// <summary>Key of an operation of this resource: one text for all who ask.</summary>
+    /// <summary>Returns the action key for an operation of this resource. Keys are cached, so all callers share one
+    /// string.</summary>
     public string Key(string task, int intervalMs = 0)
     {
         foreach (var (known, interval, key) in _keys ??= [])
@@ -236,19 +241,19 @@ internal sealed class PolicyResource
         return made;
     }
 
-    // ---- places
+    // ---- hierarchy and location
 
     public bool IsPrimitive => Kind == ResourceKind.Primitive;
 
-    /// <summary>A clone or a bundle: many instances of one thing.</summary>
+    /// <summary>True for a clone or a bundle.</summary>
     public bool IsCollective => Kind is ResourceKind.Clone or ResourceKind.Bundle;
 
     public Primitive? Primitive => Source as Primitive;
 
     public AgentName? Agent => Primitive?.Agent;
 
-    /// <summary>The outermost resource that it is part of, itself perhaps; a bundle counts only where asked for.
-    /// </summary>
+    /// <summary>Returns the outermost resource that contains this one, or this resource if it has no parent. Stops
+    /// below a bundle unless <paramref name="includeBundle"/> is set.</summary>
     public PolicyResource Top(bool includeBundle = false)
     {
         var top = this;
@@ -260,7 +265,7 @@ internal sealed class PolicyResource
         return top;
     }
 
-    /// <summary>It is somewhere inside of another one.</summary>
+    /// <summary>Returns true if this resource is a descendant of <paramref name="whole"/>.</summary>
     public bool IsPartOf(PolicyResource whole)
     {
         for (var at = Parent; at is not null; at = at.Parent)
@@ -274,8 +279,8 @@ internal sealed class PolicyResource
         return false;
     }
 
-    /// <summary>The one node on which it is active. Of several, where nothing has to be fenced for it, the first that
-    /// is well; otherwise the first.</summary>
+    /// <summary>The node where the resource is active. If there are several, this is the first one; a resource that
+    /// does not require fencing prefers the first that is online and clean.</summary>
     public PolicyNode? CurrentNode
     {
         get
@@ -298,7 +303,7 @@ internal sealed class PolicyResource
     public override string ToString() => Id;
 }
 
-/// <summary>Settings of a clone.</summary>
+/// <summary>The settings and scheduling state of a clone.</summary>
 internal sealed class CloneSettings
 {
     public int Max { get; set; }
@@ -321,20 +326,21 @@ internal sealed class CloneSettings
 
     public bool IsInterleaved { get; set; }
 
-    /// <summary>Instances made so far: the next one's number.</summary>
+    /// <summary>The number of instances created so far, which is also the next instance number.</summary>
     public int Total { get; set; }
 
-    /// <summary>Instances that are to be promoted, once that is decided.</summary>
+    /// <summary>The number of instances chosen for promotion.</summary>
     public int PromotedCount { get; set; }
 
-    /// <summary>Promotion scores are part of the instances' scores: they are added once.</summary>
+    /// <summary>True once promotion scores have been added to the instances' node scores, which must happen only
+    /// once.</summary>
     public bool HasPromotionScores { get; set; }
 
-    /// <summary>Instances are in their order of promotion: that is worked out once.</summary>
+    /// <summary>True once the instances have been sorted by promotion priority, which must happen only once.</summary>
     public bool IsPromotionSorted { get; set; }
 }
 
-/// <summary>A bundle's replicas and their parts.</summary>
+/// <summary>The settings and replicas of a bundle.</summary>
 internal sealed class BundleSettings
 {
     public required string Technology { get; init; }
@@ -345,7 +351,7 @@ internal sealed class BundleSettings
 
     public int PromotedMax { get; set; }
 
-    /// <summary>The clone of the primitive inside; null where the bundle has none.</summary>
+    /// <summary>The clone of the bundled primitive; null if the bundle has no primitive.</summary>
     public PolicyResource? Child { get; set; }
 
     public List<BundleReplica> Replicas { get; } = [];
@@ -366,6 +372,6 @@ internal sealed class BundleReplica
 
     public PolicyResource? Child { get; set; }
 
-    /// <summary>The guest node that the container makes; null for none.</summary>
+    /// <summary>The guest node that the container provides; null if there is none.</summary>
     public PolicyNode? Node { get; set; }
 }

@@ -2,8 +2,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Policy.Scheduling.Model;
 
-/// <summary>One run of the policy engine: everything that its stages work on. It lives as long as the run and is never
-/// seen outside: what leaves is a <see cref="TransitionGraph"/> and a report, both immutable.</summary>
+/// <summary>The mutable working state that all stages of one scheduler run share. It is internal to the run: callers
+/// receive only an immutable <see cref="TransitionGraph"/> and report.</summary>
 internal sealed class PolicyRun
 {
     private readonly Dictionary<string, PolicyResource> _byId = new(StringComparer.Ordinal);
@@ -16,26 +16,26 @@ internal sealed class PolicyRun
 
     public required Cib Cib { get; init; }
 
-    /// <summary>Seconds since 1970.</summary>
+    /// <summary>The current Unix time in seconds.</summary>
     public required long Now { get; init; }
 
     public required PolicyOptions Options { get; init; }
 
-    /// <summary>It is planned for a running cluster, which plans while operations are under way: each of them is in the
-    /// graph, so that others wait for it. Pacemaker's own engine plans when nothing is under way.</summary>
+    /// <summary>True when planning for a running cluster, which replans while operations are in progress. Those
+    /// operations appear in the graph so that other actions wait for them. Pacemaker's scheduler, in contrast, runs
+    /// only when no action is in progress.</summary>
     public bool IsLive { get; init; }
 
-    /// <summary>All nodes, remote and guest nodes among them, by <see cref="PolicyNode.Index"/>. Complete before any
-    /// table of scores is made.</summary>
+    /// <summary>All nodes, including remote and guest nodes, by <see cref="PolicyNode.Index"/>. The list is complete
+    /// before any score table is created.</summary>
     public List<PolicyNode> Nodes { get; } = [];
 
-    /// <summary>Resources of the top level, in the order in which they are placed (priority, then as written).
-    /// </summary>
+    /// <summary>The top-level resources in assignment order: by priority, then in configuration order.</summary>
     public List<PolicyResource> Resources { get; } = [];
 
     public List<PolicyAction> Actions { get; } = [];
 
-    /// <summary>Actions that belong to no resource, by key: there is one of each.</summary>
+    /// <summary>The actions that belong to no resource, by their unique key.</summary>
     public Dictionary<string, PolicyAction> ActionsWithoutResource { get; } = new(StringComparer.Ordinal);
 
     public List<PolicyOrder> Orders { get; } = [];
@@ -44,83 +44,84 @@ internal sealed class PolicyRun
 
     public List<PolicyLocation> Locations { get; } = [];
 
-    /// <summary>Operations that failed, as `crm_simulate` and `ha status` list them: the history's owner and entry.
-    /// </summary>
+    /// <summary>The failed operations, as listed by <c>crm_simulate</c> and <c>ha status</c>.</summary>
     public List<FailedOperation> Failures { get; } = [];
 
-    /// <summary>Stops that must happen though nobody asked (removed resources).</summary>
     public List<PolicyNode> NodesToClear { get; } = [];
 
-    /// <summary>Fail counts that are over, with the reason; those of connections wait for fencing.</summary>
+    /// <summary>The fail counts to clear, with the reasons. Those of remote connections may have to wait for
+    /// fencing.</summary>
     public List<ExpiredFailCount> ExpiredFailCounts { get; } = [];
 
-    /// <summary>Histories that must go because a shutdown lock is over.</summary>
+    /// <summary>The operation histories to delete because a shutdown lock has ended.</summary>
     public List<(PolicyResource Resource, PolicyNode Node)> ExpiredLocks { get; } = [];
 
-    /// <summary>Failed recurring operations that count no more: they are to be set up afresh.</summary>
+    /// <summary>Failed recurring operations whose failure has expired, so they must be rescheduled.</summary>
     public HashSet<HistoryEntry> ExpiredRecurring { get; } = new(ReferenceEqualityComparer.Instance);
 
-    /// <summary>Recurring operations that are active, by resource, node and entry, as history says.</summary>
+    /// <summary>The recurring operations that are active according to the history.</summary>
     public List<(PolicyResource Resource, PolicyNode Node, HistoryEntry Entry)> ActiveRecurring { get; } = [];
 
-    /// <summary>Operations whose parameters depend on where things are placed: compared with history after that.
-    /// </summary>
+    /// <summary>History entries whose parameters depend on placement, so their digests are compared after resources are
+    /// assigned.</summary>
     public List<(PolicyResource Resource, PolicyNode Node, HistoryEntry Entry)> DeferredChecks { get; } = [];
 
-    /// <summary>The same for failures.</summary>
+    /// <summary>Like <see cref="DeferredChecks"/>, for failed operations.</summary>
     public List<(PolicyResource Resource, PolicyNode Node, HistoryEntry Entry)> DeferredFailures { get; } = [];
 
-    /// <summary>At which second something changes by itself; null for never.</summary>
+    /// <summary>The earliest Unix time at which the result can change without a CIB change; null for never.</summary>
     public long? RecheckAt { get; private set; }
 
-    /// <summary>Remarks on the configuration, for people.</summary>
+    /// <summary>Warnings about the configuration.</summary>
     public List<string> Warnings { get; } = [];
 
-    /// <summary>Lines that say how scores came about, in the order of their making; null when nobody wants them.
-    /// </summary>
+    /// <summary>The score lines in <c>crm_simulate</c> format, in the order produced; null if they were not
+    /// requested.</summary>
     public List<string>? ScoreLines { get; init; }
 
-    /// <summary>Parts of scores and causes, for `ha why`; null when nobody wants them.</summary>
+    /// <summary>The score contributions and causes for <c>ha why</c>; null if they were not requested.</summary>
     public List<Reason>? Reasons { get; init; }
 
-    /// <summary>Parts of promotion scores, which say who is promoted and nothing of places; null likewise.</summary>
+    /// <summary>The contributions to promotion scores, which affect promotion but not placement; null if they were not
+    /// requested.</summary>
     public List<Reason>? PromotionReasons { get; init; }
 
-    /// <summary>How often scores were merged so far, and how far that may go: where everything is colocated with
-    /// everything, the ways from one to another cannot be counted.</summary>
+    /// <summary>The number of score merges so far. <see cref="MergeLimit"/> caps it, because the number of paths
+    /// through densely colocated resources grows exponentially.</summary>
     public int MergeCount { get; set; }
 
     public int MergeLimit { get; set; } = int.MaxValue;
 
-    /// <summary>A number for a walk over actions: each action is marked with the walk that it was met on.</summary>
+    /// <summary>Returns a new ID for a traversal of the actions, which marks each visited action with that
+    /// ID.</summary>
     public int NextWalk() => ++_walks;
 
-    // ---- facts that whole stages share
+    // ---- state shared between stages
 
-    /// <summary>Quorum, as the CIB says it.</summary>
+    /// <summary>True if the CIB reports quorum.</summary>
     public bool HasQuorum { get; set; }
 
     public PolicyNode? Coordinator { get; set; }
 
-    /// <summary>Some resource can fence.</summary>
+    /// <summary>True if a fence device is configured.</summary>
     public bool HasFencingDevice { get; set; }
 
-    /// <summary>A fencing device that unfences exists.</summary>
+    /// <summary>True if the cluster uses unfencing.</summary>
     public bool HasUnfencing { get; set; }
 
-    /// <summary>Some resource is managed.</summary>
+    /// <summary>True if any top-level resource is managed.</summary>
     public bool HasManagedResource { get; set; }
 
     public bool HasRemoteNodes { get; set; }
 
-    /// <summary>Fencing is possible: enabled, with a device, and quorate or the policy is to ignore quorum.</summary>
+    /// <summary>Returns true if the node can be fenced. See <see cref="FencingRules"/>.</summary>
     public bool CanFence(PolicyNode node) => FencingRules.CanFence(this, node);
 
-    /// <summary>Connections that left the configuration, and make their nodes for as long as some history has them.
-    /// </summary>
+    /// <summary>The IDs of remote connections that were removed from the configuration. Their nodes are kept while the
+    /// connections still have operation history.</summary>
     public List<string> FormerConnections { get; } = [];
 
-    /// <summary>Numbers of blocked and disabled resources and instances, for the summary.</summary>
+    /// <summary>The number of disabled resource instances, for the summary.</summary>
     public int DisabledCount { get; set; }
 
     public int BlockedCount { get; set; }
@@ -129,12 +130,12 @@ internal sealed class PolicyRun
 
     public PolicyResource? Find(string id) => _byId.GetValueOrDefault(id);
 
-    /// <summary>Registers a resource or instance under its id; its children register themselves.</summary>
+    /// <summary>Registers a resource or instance under its ID. Children must be registered separately.</summary>
     public void Register(PolicyResource resource) => _byId[resource.Id] = resource;
 
     public void Unregister(PolicyResource resource) => _byId.Remove(resource.Id);
 
-    /// <summary>The first instance that agents know under this id; null where none is.</summary>
+    /// <summary>Returns the first resource or instance with this history ID; null if there is none.</summary>
     public PolicyResource? FindByHistory(string id)
     {
         if (_byHistory is null)
@@ -149,7 +150,7 @@ internal sealed class PolicyRun
         return _byHistory.GetValueOrDefault(id);
     }
 
-    /// <summary>By template: ids of the primitives that use it, in the order written.</summary>
+    /// <summary>For each template, the IDs of the primitives that use it, in configuration order.</summary>
     public IReadOnlyDictionary<string, List<string>> TemplateUsers => _templateUsers ??= CollectTemplateUsers();
 
     private Dictionary<string, List<string>> CollectTemplateUsers()
@@ -206,7 +207,7 @@ internal sealed class PolicyRun
         return node;
     }
 
-    /// <summary>Every resource and instance, parents before their children.</summary>
+    /// <summary>Enumerates all resources and instances, parents before their children.</summary>
     public IEnumerable<PolicyResource> All()
     {
         foreach (var resource in Resources)
@@ -230,7 +231,8 @@ internal sealed class PolicyRun
         }
     }
 
-    /// <summary>Something changes by itself at this second, because of what the text says.</summary>
+    /// <summary>Requests a new scheduler run at the given Unix time. Keeps the earliest future time and its
+    /// reason.</summary>
     public void Recheck(long at, string reason)
     {
         if (at > Now && (RecheckAt is null || at < RecheckAt))
@@ -246,14 +248,14 @@ internal sealed class PolicyRun
         PolicyResource resource, PolicyNode? node, string code, int score, string text, Origin origin) =>
         Reasons?.Add(new Reason(resource.Id, node?.Name ?? "", code, Score.Of(score), text, origin));
 
-    /// <summary>The same for what makes an instance be promoted, or not.</summary>
+    /// <summary>Records a contribution to an instance's promotion score, if reasons were requested.</summary>
     public void ExplainPromotion(
         PolicyResource resource, PolicyNode? node, string code, int score, string text, Origin origin) =>
         PromotionReasons?.Add(new Reason(resource.Id, node?.Name ?? "", code, Score.Of(score), text, origin));
 
-    /// <summary>What was tried is taken back: its reasons count no more.</summary>
-    /// <param name="since">How many reasons there were before.</param>
-    /// <param name="resource">Whose reasons.</param>
+    /// <summary>Discards the reasons recorded for a resource during a tentative assignment that was undone.</summary>
+    /// <param name="since">The number of reasons before the attempt.</param>
+    /// <param name="resource">The resource whose reasons are discarded.</param>
     public void ForgetReasons(int since, PolicyResource resource)
     {
         for (var index = (Reasons?.Count ?? 0) - 1; index >= since; index--)
@@ -266,25 +268,26 @@ internal sealed class PolicyRun
     }
 }
 
-/// <summary>An operation that failed, for the list of failures.</summary>
+/// <summary>An entry in the list of failed operations.</summary>
 internal sealed record FailedOperation(
     PolicyNode Node, PolicyResource? Resource, string ResourceId, HistoryEntry Entry);
 
-/// <summary>A fail count that is to be cleared.</summary>
-/// <param name="Resource">What failed.</param>
-/// <param name="Node">Where.</param>
-/// <param name="Reason">Why it counts no more.</param>
-/// <param name="IsAfterFencing">Not before the node was fenced.</param>
-/// <param name="IsInGuest">It failed in a guest that was thought to be well until then: once it is back.</param>
+/// <summary>A fail count to clear.</summary>
+/// <param name="Resource">The resource that failed.</param>
+/// <param name="Node">The node where it failed.</param>
+/// <param name="Reason">Why the fail count is cleared.</param>
+/// <param name="IsAfterFencing">True if clearing must wait until the remote node has been fenced.</param>
+/// <param name="IsInGuest">True if the node is a guest node that did not need a reset when the failure was read.
+/// Clearing can then run once the guest is back.</param>
 internal sealed record ExpiredFailCount(
     PolicyResource Resource, PolicyNode Node, string Reason, bool IsAfterFencing, bool IsInGuest);
 
-/// <summary>Cluster options, read.</summary>
+/// <summary>The parsed cluster options.</summary>
 internal sealed class PolicyOptions
 {
     public bool IsFencingEnabled { get; set; } = true;
 
-    /// <summary>reboot or off.</summary>
+    /// <summary>The fencing action: reboot or off.</summary>
     public string FencingAction { get; set; } = "reboot";
 
     public long FencingTimeoutMs { get; set; } = 60_000;
@@ -323,10 +326,10 @@ internal sealed class PolicyOptions
 
     public bool IsShutdownLock { get; set; }
 
-    /// <summary>Seconds; 0 for no end.</summary>
+    /// <summary>The shutdown-lock-limit in seconds; 0 for no limit.</summary>
     public long ShutdownLockLimit { get; set; }
 
-    /// <summary>default, utilization, balanced, minimal.</summary>
+    /// <summary>The placement-strategy: default, utilization, balanced or minimal.</summary>
     public string Placement { get; set; } = "default";
 
     public string HealthStrategy { get; set; } = "none";
@@ -343,16 +346,16 @@ internal sealed class PolicyOptions
 
     public int MigrationLimit { get; set; } = -1;
 
-    /// <summary>node-action-limit; 0 for any number.</summary>
+    /// <summary>The node-action-limit; 0 for no limit.</summary>
     public int NodeActionLimit { get; set; }
 
     public long ClusterDelayMs { get; set; } = 60_000;
 
     public string ClusterName { get; set; } = "";
 
-    /// <summary>Feature set of the CIB, such as 3.19.0; empty where it has none.</summary>
+    /// <summary>The CIB's feature set, such as 3.19.0; empty if it has none.</summary>
     public string FeatureSet { get; set; } = "";
 
-    /// <summary>All cluster options by name after rules, for what has no member here.</summary>
+    /// <summary>All cluster options by name after rule evaluation, including those without a property here.</summary>
     public Dictionary<string, string> All { get; } = new(StringComparer.Ordinal);
 }

@@ -1,6 +1,6 @@
 namespace Ha.Policy.Scheduling.Model;
 
-/// <summary>What an instance is, or shall be. In rising order: each includes what the one before it has.</summary>
+/// <summary>The role of a resource instance. The values are in ascending order, and the code compares them.</summary>
 internal enum Role
 {
     Unknown,
@@ -10,7 +10,7 @@ internal enum Role
     Promoted,
 }
 
-/// <summary>What a resource is made of.</summary>
+/// <summary>The kind of a resource.</summary>
 internal enum ResourceKind
 {
     Primitive,
@@ -19,7 +19,7 @@ internal enum ResourceKind
     Bundle,
 }
 
-/// <summary>When a resource is looked for on a node.</summary>
+/// <summary>The resource-discovery setting: whether a resource is probed on a node.</summary>
 internal enum DiscoveryMode : byte
 {
     Always,
@@ -27,7 +27,7 @@ internal enum DiscoveryMode : byte
     Exclusive,
 }
 
-/// <summary>What is to be done when a resource is found on more nodes than it should be.</summary>
+/// <summary>The multiple-active setting: what to do if a resource is found active on more than one node.</summary>
 internal enum MultipleActive
 {
     StopStart,
@@ -36,7 +36,7 @@ internal enum MultipleActive
     StopUnexpected,
 }
 
-/// <summary>What a start must wait for.</summary>
+/// <summary>What an action requires before it can run (the "requires" meta attribute).</summary>
 internal enum Requirement
 {
     Nothing,
@@ -44,7 +44,8 @@ internal enum Requirement
     Fencing,
 }
 
-/// <summary>What a failure of an operation leads to, the mildest first: of several the worst counts.</summary>
+/// <summary>The on-fail response to a failed operation. If several failures apply, the most severe response is
+/// used.</summary>
 internal enum FailureResponse
 {
     Ignore,
@@ -59,7 +60,7 @@ internal enum FailureResponse
     ResetRemote,
 }
 
-/// <summary>What a partition without quorum does.</summary>
+/// <summary>The no-quorum-policy: what a partition without quorum does.</summary>
 internal enum QuorumPolicy
 {
     Stop,
@@ -69,7 +70,7 @@ internal enum QuorumPolicy
     Fence,
 }
 
-/// <summary>Names of operations, as agents and the graph know them.</summary>
+/// <summary>The names of actions, as used by agents and in the transition graph.</summary>
 internal static class Tasks
 {
     public const string Start = "start";

@@ -3,12 +3,13 @@ using Ha.Policy.Scheduling.Placement;
 
 namespace Ha.Policy.Scheduling.Ordering;
 
-/// <summary>Orderings of groups, clones and bundles: what they mean for their parts.</summary>
+/// <summary>Propagates orderings on groups, clones and bundles to their members and instances.</summary>
 internal static class CollectiveOrders
 {
     private const int LooksAhead = 6;
 
-    /// <summary>Flags of an action, gathered from the parts that do it.</summary>
+    /// <summary>Returns an action's flags. For a group, clone or bundle they are derived from the actions of its
+    /// members or instances, and the action itself may be updated to match.</summary>
     public static ActionFlags FlagsOf(PolicyAction action, PolicyNode? node) => action.Resource?.Kind switch
     {
         ResourceKind.Group => GroupFlags(action, node),
@@ -39,7 +40,7 @@ internal static class CollectiveOrders
             }
             else if (task is not (Tasks.Stop or Tasks.Demote))
             {
-                // Unless each member starts (or is promoted), the group as a whole does not.
+                // A group can start or be promoted only if every member has that action.
                 flags &= ~ActionFlags.Runnable;
             }
         }
@@ -55,7 +56,7 @@ internal static class CollectiveOrders
         var isAnyRunnable = false;
         foreach (var instance in PartsFor(action.Resource!, task))
         {
-            // A group has started, or whatever it is, when all of it has: its own point says so.
+            // For a cloned group, use the group's own pseudo-action, which represents all of its members.
             var own = instance.IsPrimitive
                 ? ActionTable.FindTask(instance, task, node)
                 : ActionTable.FindTask(instance, about);
@@ -86,8 +87,8 @@ internal static class CollectiveOrders
         return flags;
     }
 
-    /// <summary>Whether a clone starts or promotes nothing after all: what is left to do there cannot be done. Another
-    /// resource that comes after it has no reason to restart then.</summary>
+    /// <summary>Returns true if a clone or bundle will not start or promote any instance after all, because those
+    /// actions are unrunnable. An active resource that is ordered after it then does not need to restart.</summary>
     public static bool IsStuck(PolicyRun run, PolicyAction first, PolicyAction then) =>
         first.Resource is { Kind: ResourceKind.Clone or ResourceKind.Bundle } whole
         && Places.IsActive(then.Resource!)
@@ -100,7 +101,8 @@ internal static class CollectiveOrders
                 && CanRun(change, run.NextWalk(), LooksAhead)
             : Changes(run, part, task));
 
-    // What holds it up may not have reached it yet: it is to run in a guest, say, whose host waits for somebody else.
+    // Checks the action's predecessors as well, because their unrunnable state may not have propagated yet. For
+    // example, the action may run in a guest whose host is blocked.
     private static bool CanRun(PolicyAction action, int walk, int depth)
     {
         if (!action.IsRunnable || depth == 0 || action.Walk == walk)
@@ -120,15 +122,16 @@ internal static class CollectiveOrders
         return true;
     }
 
-    // Containers start and stop; what is inside of them is promoted, demoted and told.
+    // In a bundle, start and stop apply to the containers, while promote, demote and notify apply to the bundled
+    // instances.
     private static IEnumerable<PolicyResource> PartsFor(PolicyResource resource, string task) =>
         resource.Bundle?.Child is { } child
         && task is (Tasks.Promote or Tasks.Demote or Tasks.Notify or Tasks.Notified)
             ? child.Children
             : Roles.Parts(resource);
 
-    /// <summary>The task that the parts do for a collection's own action: start for running, and what a notification is
-    /// about.</summary>
+    /// <summary>Returns the task that members perform for a pseudo-action of a group, clone or bundle: for example,
+    /// start for "running". For a notification it is the task being notified.</summary>
     public static string MemberTask(PolicyAction action) => StepOf(TaskAbout(action));
 
     private static string TaskAbout(PolicyAction action)

@@ -2,11 +2,14 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Ordering;
 
-/// <summary>A start or promotion that cannot run takes along what must be where that resource is.</summary>
+/// <summary>Makes the dependents of mandatory colocations unrunnable if their primary cannot start or be
+/// promoted.</summary>
 internal static class ColocationBlocks
 {
-    /// <param name="propagation">Hears of what is blocked by that, at once.</param>
-    /// <param name="action">What may not be able to run.</param>
+    /// <summary>Blocks the start or promotion of the resources that must run with the action's resource, if the action
+    /// is unrunnable.</summary>
+    /// <param name="propagation">Receives each newly blocked action immediately.</param>
+    /// <param name="action">The action to check.</param>
     public static void BlockDependents(OrderPropagation propagation, PolicyAction action)
     {
         if (action.IsRunnable || action.Resource is null || !(action.Is(Tasks.Start) || action.Is(Tasks.Promote)))
@@ -17,7 +20,7 @@ internal static class ColocationBlocks
         var isStart = action.Is(Tasks.Start);
         var resource = action.Resource.Top(includeBundle: true);
 
-        // Of a collection all instances must be unable to.
+        // A resource with children blocks its dependents only if the action is unrunnable for all of them.
         foreach (var child in resource.Children)
         {
             var own = ActionTable.FindTask(child, action.Task);

@@ -4,10 +4,11 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Ordering;
 
-/// <summary>What ids in constraints stand for: resources, tags, templates.</summary>
+/// <summary>Resolves the IDs in constraints, which may name resources, tags or templates.</summary>
 internal static class ConstraintTargets
 {
-    /// <summary>The resource that a constraint means: of an instance of an anonymous clone, the clone.</summary>
+    /// <summary>Returns the resource that an ID in a constraint refers to. The ID of a primitive in an anonymous clone
+    /// resolves to the clone.</summary>
     public static PolicyResource? Find(PolicyRun run, string id)
     {
         if (run.Find(id) is { } exact)
@@ -18,7 +19,8 @@ internal static class ConstraintTargets
         return run.FindByHistory(id) is { } instance && HasHistory(run, id) ? instance.Top() : null;
     }
 
-    // What is copied has no resource of its own id. Only once the agents have spoken of it, constraints find it.
+    // A cloned primitive has no resource under its bare ID. Constraints match that ID only after it appears in a node's
+    // operation history.
     private static bool HasHistory(PolicyRun run, string id)
     {
         foreach (var node in run.Cib.Status.Nodes)
@@ -35,7 +37,8 @@ internal static class ConstraintTargets
         return false;
     }
 
-    /// <summary>The ids that bear a tag or use a template; null when the id is neither.</summary>
+    /// <summary>Returns the IDs of the resources that have a tag or use a template; null if the ID is
+    /// neither.</summary>
     public static IReadOnlyList<string>? Expand(PolicyRun run, string id)
     {
         foreach (var tag in run.Cib.Configuration.Tags)
@@ -49,7 +52,8 @@ internal static class ConstraintTargets
         return run.TemplateUsers.GetValueOrDefault(id);
     }
 
-    /// <summary>Members of a set, tags and templates taken apart; what does not exist is said and left out.</summary>
+    /// <summary>Returns a set's members with tags and templates expanded. Unknown IDs are skipped with a
+    /// warning.</summary>
     public static List<PolicyResource> Members(PolicyRun run, ResourceSet set, string constraint)
     {
         var members = new List<PolicyResource>();
@@ -71,7 +75,7 @@ internal static class ConstraintTargets
         return members;
     }
 
-    /// <summary>Whether a constraint with these rules holds now.</summary>
+    /// <summary>Returns true if a constraint with these lifetime rules is currently in effect.</summary>
     public static bool IsInEffect(PolicyRun run, ValueList<Rule> lifetime)
     {
         var outcome = RuleEvaluator.EvaluateAny(lifetime, new RuleInput { Now = run.Now });

@@ -4,7 +4,8 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Ordering;
 
-/// <summary>Two collections of which each instance waits only for the other's instance on its own node.</summary>
+/// <summary>Applies orderings between interleaved clones or bundles, where each instance waits only for the other
+/// resource's instance on the same node.</summary>
 internal static class Interleaving
 {
     public static bool Applies(PolicyAction first, PolicyAction then)
@@ -15,7 +16,7 @@ internal static class Interleaving
             return false;
         }
 
-        // Going down, it is the one that goes down later whose word counts.
+        // For stop and demote the ordering is inverted, so the interleave setting of the "first" resource applies.
         var decides = then.Is(Tasks.Stop) || then.Is(Tasks.Demote) ? first.Resource : then.Resource;
         return decides.Clone?.IsInterleaved ?? ValueText.Truth(decides.Meta.GetValueOrDefault("interleave"), false);
     }
@@ -62,8 +63,8 @@ internal static class Interleaving
         return changed;
     }
 
-    /// <summary>The instance of a collection that is (or will be) on the node of another resource; where that has no
-    /// node, on the best of the nodes that it may use.</summary>
+    /// <summary>Returns the instance of a clone or bundle on the current or assigned node of <paramref name="match"/>.
+    /// If that resource has no single node, tries its allowed nodes by descending score.</summary>
     public static PolicyResource? Compatible(
         PolicyRun run, PolicyResource match, PolicyResource collection, Role role, bool isCurrent)
     {
@@ -103,7 +104,7 @@ internal static class Interleaving
     private static bool IsAllBlocked(PolicyResource resource) =>
         resource.IsPrimitive ? resource.IsBlocked : resource.Children.Exists(IsAllBlocked);
 
-    // An instance without a partner must not come up where it needs one.
+    // If the ordering is mandatory, an instance with no matching instance on its node must not start.
     private static bool LeaveOut(PolicyAction then, PolicyResource instance, OrderKind kind, bool isCurrent)
     {
         if (isCurrent || (kind & (OrderKind.UnrunnableFirstBlocks | OrderKind.FirstImpliesThen)) == 0)
@@ -150,8 +151,8 @@ internal static class Interleaving
         return had;
     }
 
-    // In a bundle what matters of the first is what runs inside, but for stops; and of the later it is the container,
-    // but for promotions.
+    // For a bundle, the "first" side uses the bundled resource except for stops. The "then" side uses the container
+    // except for promote and demote.
     private static PolicyAction? ActionOf(
         PolicyResource then, PolicyResource collection, PolicyResource instance, string task, PolicyNode? node,
         bool isFirst)

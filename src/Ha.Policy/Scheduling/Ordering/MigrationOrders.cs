@@ -2,7 +2,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Ordering;
 
-/// <summary>What an ordering of starts and stops means for resources that migrate instead.</summary>
+/// <summary>Derives orderings for migration actions from the start and stop orderings of resources that can
+/// migrate.</summary>
 internal static class MigrationOrders
 {
     public static void Add(PolicyRun run)
@@ -42,7 +43,8 @@ internal static class MigrationOrders
         }
     }
 
-    // What both migrate go one after the other; what starts in earnest is up before the other one comes.
+    // If both resources migrate, they do so in sequence. If the first does a real start, it must finish before the
+    // second migrates.
     private static void AddStarts(PolicyRun run, PolicyResource first, PolicyResource then)
     {
         if (!then.IsAllowedToMigrate)

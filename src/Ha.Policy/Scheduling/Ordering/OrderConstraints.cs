@@ -3,7 +3,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Ordering;
 
-/// <summary>Ordering constraints and their sets, as orderings between tasks of resources.</summary>
+/// <summary>Converts ordering constraints and their resource sets into orderings between the tasks of
+/// resources.</summary>
 internal static class OrderConstraints
 {
     private enum Kind
@@ -53,7 +54,7 @@ internal static class OrderConstraints
         var thens = ConstraintTargets.Expand(run, order.Then);
         if (firsts is not null || thens is not null)
         {
-            // A tag or template stands for all that bear it, in no order among themselves.
+            // A tag or template is treated as an unordered set of the resources that use it.
             Sets(run, order, kind, symmetry,
             [
                 Loose(order.First, firsts, firstAction), Loose(order.Then, thens, thenAction),
@@ -111,11 +112,13 @@ internal static class OrderConstraints
         }
     }
 
-    // How many instances of a clone the later one waits for, whatever they are to do; 0: for the clone as a whole.
+    // Returns the number of clone instances that the "then" resource waits for, for any action; 0 means that it waits
+    // for the whole clone.
     private static int Minimum(OrderConstraint order, PolicyResource first) =>
         first.Clone is not { } clone ? 0 : clone.Min > 0 ? clone.Min : order.RequireAll == false ? 1 : 0;
 
-    // A running cluster plans anew after each step: what goes down first may be down by now, and nothing waits for it.
+    // A running cluster replans after each step, so the "first" stop or demote may already be done and must not block
+    // anything.
     private static bool IsDone(PolicyRun run, PolicyResource first, string action) => run.IsLive && action switch
     {
         Tasks.Demote => Roles.Of(first, isCurrent: true) < Role.Promoted,
@@ -123,7 +126,7 @@ internal static class OrderConstraints
         _ => false,
     };
 
-    // The later one waits until enough instances of the first are there.
+    // Orders the "then" action after a minimum number of instances of the "first" clone.
     private static void AfterSome(
         PolicyRun run, OrderConstraint order, PolicyResource first, string firstAction, PolicyResource then,
         string thenAction, OrderKind kinds, int minimum)
@@ -234,7 +237,7 @@ internal static class OrderConstraints
         var isSomeEnough = first.Set.RequireAll == false || then.Set.RequireAll == false;
         if (symmetry == Symmetry.Inverse && isSomeEnough)
         {
-            // Going down, each goes after each, whichever was enough on the way up.
+            // In the inverse direction, order every pair, even though one member was enough in the forward direction.
             EachWithEach(run, order, first.Members, firstAction, then.Members, thenAction,
                 KindsOf(kind, firstAction, symmetry));
             return;
@@ -247,7 +250,7 @@ internal static class OrderConstraints
             return;
         }
 
-        // Of a sequence only its end matters on this side.
+        // For a sequential set, only the member next to the other set needs an ordering.
         var isInverse = symmetry == Symmetry.Inverse;
         var firsts = Ends(first.Set, first.Members, isLast: !isInverse);
         var thens = Ends(then.Set, then.Members, isLast: isInverse);
@@ -332,7 +335,7 @@ internal static class OrderConstraints
         return written switch { true => Symmetry.Symmetric, false => Symmetry.Asymmetric, null => parent };
     }
 
-    /// <summary>What undoes a task; null where nothing does.</summary>
+    /// <summary>Returns the inverse of a task; null if it has none.</summary>
     private static string? Opposite(string task) => task switch
     {
         Tasks.Start => Tasks.Stop,

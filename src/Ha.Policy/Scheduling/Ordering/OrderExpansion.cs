@@ -3,12 +3,12 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Ordering;
 
-/// <summary>Orderings that are given by resource and key become orderings between actions.</summary>
+/// <summary>Expands orderings that are given by resource and action key into orderings between actions.</summary>
 internal static class OrderExpansion
 {
     public static void Expand(PolicyRun run)
     {
-        // Expanding one may make actions, but no orderings.
+        // Expanding an ordering may create actions, but adds no entries to this list.
         for (var index = 0; index < run.Orders.Count; index++)
         {
             var order = run.Orders[index];
@@ -27,7 +27,8 @@ internal static class OrderExpansion
         }
     }
 
-    /// <summary>Takes resource_task_intervalms apart; the resource's id may have underscores of its own.</summary>
+    /// <summary>Parses the task and the interval in milliseconds from a key of the form <c>resource_task_interval</c>.
+    /// The resource ID may contain underscores.</summary>
     public static bool TrySplit(string key, out string task, out int intervalMs)
     {
         task = "";
@@ -97,7 +98,8 @@ internal static class OrderExpansion
         }
     }
 
-    // A first that nobody planned stands in the way only if it would have something to do.
+    // Creates an optional "first" action that was not scheduled, unless the resource is already in the state that a
+    // stop or demote would produce.
     private static PolicyAction? FirstToBe(PolicyRun run, PolicyResource resource, string wanted)
     {
         if (!TrySplit(wanted, out var task, out var intervalMs))
@@ -149,7 +151,8 @@ internal static class OrderExpansion
         }
     }
 
-    // Actions of this key; else of the same task under the resource's own id; null for none.
+    // Returns the actions with this key or, failing that, those with the same task under the resource's own ID; null if
+    // there are none.
     private static List<PolicyAction>? Matching(PolicyResource resource, string key)
     {
         if (resource.Actions.WithKey(key) is { } found)
@@ -165,7 +168,8 @@ internal static class OrderExpansion
         return resource.Actions.WithKey(resource.Key(task, intervalMs));
     }
 
-    // A key that begins with the resource's own id, and an underscore that is the id's last: the same key again.
+    // True if the key already consists of this resource's ID, a task and an interval, so rebuilding it would give the
+    // same key.
     private static bool IsOwn(PolicyResource resource, string key) =>
         key.Length > resource.Id.Length && key[resource.Id.Length] == '_'
         && key.StartsWith(resource.Id, StringComparison.Ordinal)

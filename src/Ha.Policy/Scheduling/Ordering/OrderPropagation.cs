@@ -3,7 +3,7 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Ordering;
 
-/// <summary>Which side of an ordering changed.</summary>
+/// <summary>Identifies which actions of an ordering had their flags changed.</summary>
 [Flags]
 internal enum Changed
 {
@@ -12,12 +12,13 @@ internal enum Changed
     Then = 2,
 }
 
-/// <summary>Flags of actions, carried along orderings until nothing changes any more. Each action is looked at once;
-/// whoever changes has its neighbours looked at again. What one kind of ordering does to one pair of actions is in
-/// <see cref="OrderRules"/>, and what it means for groups and clones in <see cref="CollectiveOrders"/>.</summary>
+/// <summary>Propagates action flags along orderings until a fixed point is reached. When an action changes, its
+/// neighbors are updated again. <see cref="OrderRules"/> defines the effect of each ordering kind on a pair of actions,
+/// and <see cref="CollectiveOrders"/> the effect on groups and clones.</summary>
 internal sealed class OrderPropagation(PolicyRun run)
 {
-    // Deeper than this the rest waits in a queue: a chain of thousands must not exhaust the stack.
+    // Updates beyond this recursion depth are queued, so that a chain of thousands of actions cannot overflow the
+    // stack.
     private const int DepthLimit = 400;
 
     private readonly Queue<PolicyAction> _deferred = new();
@@ -25,7 +26,8 @@ internal sealed class OrderPropagation(PolicyRun run)
 
     public PolicyRun Run => run;
 
-    /// <summary>What cannot run because of a colocation: who comes after it may have been looked at before.</summary>
+    /// <summary>The actions made unrunnable by a colocation. Their successors may have been processed already and need
+    /// another update.</summary>
     public List<PolicyAction> Blocked { get; } = [];
 
     public void Update(PolicyAction then)
@@ -54,7 +56,7 @@ internal sealed class OrderPropagation(PolicyRun run)
         var changed = Changed.None;
         if (then.NeedsMinRunnable)
         {
-            // Counted afresh each time: runnable again as soon as enough of its firsts are.
+            // Recount on every update: the action becomes runnable again once enough of its predecessors are.
             then.RunnableBefore = 0;
             if (then.RequiredRunnableBefore == 0)
             {
@@ -64,7 +66,7 @@ internal sealed class OrderPropagation(PolicyRun run)
             then.IsRunnable = false;
         }
 
-        // The newest first; what is added on the way is seen the next time.
+        // Iterate from newest to oldest. Orderings added during the loop are handled in the next update.
         for (var index = then.Before.Count - 1; index >= 0; index--)
         {
             changed |= UpdateLink(then, then.Before[index]);
@@ -101,7 +103,7 @@ internal sealed class OrderPropagation(PolicyRun run)
         if (link.Kind == OrderKind.Ordered && first.Resource is null or { IsPrimitive: true }
             && then.Resource is { IsPrimitive: true })
         {
-            // A mere order changes nothing where no collection gathers its flags.
+            // An optional ordering changes no flags unless a group, clone or bundle is involved.
             return Changed.None;
         }
 
@@ -136,7 +138,7 @@ internal sealed class OrderPropagation(PolicyRun run)
         }
         else if (ActionTable.Order(first, then, link.Kind))
         {
-            // The end stands in for what was named; the list is gone through again with it.
+            // Replace the ordering with one from the completion pseudo-action, and process the list again.
             changed = Changed.Then;
             link.Kind = OrderKind.None;
         }
@@ -155,8 +157,8 @@ internal sealed class OrderPropagation(PolicyRun run)
             ? Roles.NodeOf(group, isCurrent: false)
             : action.Node;
 
-    /// <summary>What comes after a collection starts is ordered after its end: the point at which all parts are
-    /// through (and told, where they want to be).</summary>
+    /// <summary>Maps a pseudo-action of a group, clone or bundle to its completion pseudo-action, such as start to
+    /// "running". For a clone with notifications, maps it to the end of the post notifications.</summary>
     private static PolicyAction Ended(PolicyAction action)
     {
         if (action.Resource is not { IsPrimitive: false } clone
@@ -165,7 +167,7 @@ internal sealed class OrderPropagation(PolicyRun run)
             return action;
         }
 
-        // A bundle has no point at which all have been told: only the clone inside has.
+        // A bundle has no pseudo-action for completed notifications; only its bundled clone has one.
         var ended = EndOf(action.Task);
         if (ended is null
             || (clone.Bundle is not null && ValueText.Truth(clone.Meta.GetValueOrDefault("notify"), false)))
@@ -188,8 +190,8 @@ internal sealed class OrderPropagation(PolicyRun run)
         _ => null,
     };
 
-    /// <summary>Flags of an action as an ordering sees them: a clone's action is judged on the other's node, but
-    /// whether it can run is judged anywhere.</summary>
+    /// <summary>Returns an action's flags for use in an ordering. A clone's action is evaluated on the other action's
+    /// node, but counts as runnable if it is runnable on any node.</summary>
     private static ActionFlags FlagsFor(PolicyAction action, PolicyNode? node)
     {
         if (action.Resource is null)

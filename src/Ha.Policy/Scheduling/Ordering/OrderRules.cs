@@ -2,22 +2,22 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Ordering;
 
-/// <summary>What each kind of ordering does to a pair of actions.</summary>
+/// <summary>Defines the effect of each ordering kind on the flags of a pair of actions.</summary>
 internal static class OrderRules
 {
     private const OrderKind Implications =
         OrderKind.FirstImpliesThen | OrderKind.ThenImpliesFirst | OrderKind.IntermediateStop;
 
-    /// <summary>Applies everything that an ordering says.</summary>
+    /// <summary>Applies all flags of an ordering and returns which actions changed.</summary>
     public static Changed Update(
         OrderPropagation propagation, PolicyAction first, PolicyAction then, ActionFlags firstFlags,
         ActionFlags thenFlags, PolicyLink link)
     {
-        // Node that limits the effect on a clone's instances; none for interleaved ones.
+        // For a clone, this node limits which instances are affected.
         var node = then.Node;
         if ((link.Kind & OrderKind.FirstImpliesThenOnSameNode) != 0)
         {
-            // Only the instance where the first acts restarts (unfencing).
+            // Only the instance on the node of the "first" action restarts. Unfencing uses this.
             link.Kind = (link.Kind & ~OrderKind.FirstImpliesThenOnSameNode) | OrderKind.FirstImpliesThen;
             node = first.Node;
         }
@@ -54,7 +54,7 @@ internal static class OrderRules
             first.IsAlwaysInGraph = true;
         }
 
-        // A stop that a person must see to holds back whatever follows it.
+        // A blocked stop needs an administrator, so it blocks everything that depends on it.
         if ((link.Kind & (Implications | OrderKind.UnrunnableFirstBlocks)) != 0
             && first.Resource is { IsManaged: false, IsBlocked: true } && !first.IsRunnable && first.Is(Tasks.Stop)
             && then.IsRunnable)
@@ -182,7 +182,7 @@ internal static class OrderRules
         return changed;
     }
 
-    /// <summary>The effect of one kind on the actions of a resource, by what kind of resource it is.</summary>
+    /// <summary>Applies one ordering kind, dispatching on the kind of resource.</summary>
     public static Changed Of(
         OrderPropagation propagation, PolicyResource resource, PolicyAction first, PolicyAction then, PolicyNode? node,
         ActionFlags flags, ActionFlags filter, OrderKind kind) => resource.Kind switch
@@ -192,13 +192,13 @@ internal static class OrderRules
             _ => CollectiveOrders.UpdateInstances(propagation, first, then, node, flags, filter, kind),
         };
 
-    /// <summary>The effect of one kind on exactly these two actions.</summary>
-    /// <param name="propagation">Where follow-ups are sent.</param>
+    /// <summary>Applies one ordering kind to exactly these two actions.</summary>
+    /// <param name="propagation">Receives any follow-up updates.</param>
     /// <param name="first">The earlier action.</param>
     /// <param name="then">The later action.</param>
-    /// <param name="flags">Flags of the first, as the ordering sees them.</param>
-    /// <param name="filter">Which flags this is about.</param>
-    /// <param name="kind">One kind.</param>
+    /// <param name="flags">The flags of <paramref name="first"/> as evaluated for this ordering.</param>
+    /// <param name="filter">The flags that may be updated.</param>
+    /// <param name="kind">A single ordering flag.</param>
     public static Changed Pair(
         OrderPropagation propagation, PolicyAction first, PolicyAction then, ActionFlags flags, ActionFlags filter,
         OrderKind kind)
@@ -275,7 +275,8 @@ internal static class OrderRules
         }
     }
 
-    // What stays as it is needs no first: something stopped that shall be stopped, something started on its one node.
+    // An unrunnable "first" blocks "then", unless "then" would change nothing: an optional stop of a stopped resource,
+    // or an optional start on the only node where it already runs.
     private static void Asymmetric(PolicyAction first, PolicyAction then)
     {
         if (then.Resource is null || first.IsRunnable)
@@ -302,7 +303,7 @@ internal static class OrderRules
 
     private static void Restart(PolicyAction first, PolicyAction then, ActionFlags filter)
     {
-        // A start that is needed needs its stop; and when it cannot run, what shall restart is stopped all the same.
+        // A required start makes its stop required. If the start is unrunnable, the resource must still stop.
         var isNeeded = (filter & ActionFlags.Optional) != 0 && !then.IsOptional;
         var isStuck = (filter & ActionFlags.Runnable) != 0 && !then.IsRunnable
             && then.Resource is { IsManaged: true } && first.Resource == then.Resource;
@@ -351,7 +352,8 @@ internal static class OrderRules
 
     private static void Explain(PolicyAction action, PolicyAction because, string word, string code)
     {
-        // What a resource does because of itself needs no reason: that of its own other action stands.
+        // Record a reason only if another resource is the cause. Otherwise the reason on the resource's own causing
+        // action applies.
         if (action.Reason is null && action.Resource != because.Resource)
         {
             action.Reason = Because(because, word);

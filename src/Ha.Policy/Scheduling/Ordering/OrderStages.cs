@@ -3,10 +3,11 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Ordering;
 
-/// <summary>Orderings, expanded to actions, and their flags propagated to a fixed point.</summary>
+/// <summary>The scheduler stage that expands orderings into links between actions and propagates the actions' flags to
+/// a fixed point.</summary>
 internal static class OrderStages
 {
-    // A longer chain of clones that hold each other up than anybody has.
+    // Exceeds any realistic chain of clones that block each other.
     private const int MostRounds = 100;
 
     public static void Apply(PolicyRun run)
@@ -25,7 +26,7 @@ internal static class OrderStages
             propagation.Update(run.Actions[index]);
         }
 
-        // The list grows when more is blocked by that.
+        // The list grows during the loop if the updates block more actions.
         for (var index = 0; index < propagation.Blocked.Count; index++)
         {
             propagation.UpdateAfter(propagation.Blocked[index]);
@@ -41,7 +42,8 @@ internal static class OrderStages
         RemoteMaintenance.Add(run);
     }
 
-    // A container cannot wait for something that is done inside of its own guest, unless we say so ourselves.
+    // Removes orderings that make a container wait for an action inside its own guest node, unless the ordering is
+    // marked GuestAllowed.
     private static void DropImpossible(PolicyRun run)
     {
         foreach (var action in run.Actions)
@@ -62,8 +64,8 @@ internal static class OrderStages
         }
     }
 
-    // What became of the instances last decides about the points that stand for all of them, and those about who comes
-    // after them. True when that held somebody back, which may decide about further points.
+    // Recomputes each clone's pseudo-actions from the final state of its instances and updates their successors.
+    // Returns true if that blocked an action, in which case another round is needed.
     private static bool Settle(OrderPropagation propagation)
     {
         var isAnyBlocked = false;

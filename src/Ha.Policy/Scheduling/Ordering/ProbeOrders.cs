@@ -3,8 +3,8 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Ordering;
 
-/// <summary>What must wait until a resource has been looked for: starts of instances, restarts of what follows, and
-/// whatever is ordered after its stop.</summary>
+/// <summary>Orders actions after a resource's probes: starts of clone instances, restarts of dependent resources, and
+/// actions that are ordered after the resource's stop.</summary>
 internal static class ProbeOrders
 {
     public static void Add(PolicyRun run)
@@ -47,7 +47,7 @@ internal static class ProbeOrders
                 var after = probe.After[index].Action;
                 if (hasStops && after != walked)
                 {
-                    // The probes of one resource have the same after them: what that leads to is looked up once.
+                    // All probes of a resource have the same successors, so reuse the result of the search.
                     stops.Clear();
                     FindRestarts(run, probe, after, run.NextWalk(), stops);
                     walked = after;
@@ -63,7 +63,8 @@ internal static class ProbeOrders
 
     private static bool IsProbe(PolicyAction action) => action.IntervalMs == 0 && action.Is(Tasks.Monitor);
 
-    // A clone whose instance may run unseen starts no further ones; what is active already stays so.
+    // If a probe is unrunnable, an instance might be running undetected, so the clone starts no further instances.
+    // Active instances are unaffected.
     private static void AddForStarts(PolicyAction probe, PolicyLink after)
     {
         var top = probe.Resource!.Top();
@@ -83,7 +84,8 @@ internal static class ProbeOrders
         }
     }
 
-    // If a start after the probe makes something restart, then that is not stopped before the probe either.
+    // Collects the stops of resources that restart because of a start ordered after the probe. Those stops must also
+    // wait for the probe.
     private static void FindRestarts(
         PolicyRun run, PolicyAction probe, PolicyAction after, int walk, List<PolicyAction> stops)
     {
@@ -125,7 +127,8 @@ internal static class ProbeOrders
         }
     }
 
-    // From a group or clone the way goes on to its own parts; of an interleaved one only to the part on this node.
+    // Follow orderings from a group or clone to its own children. For an interleaved clone, follow only the instance on
+    // the same node.
     private static bool IsOwnPart(
         PolicyAction probe, PolicyAction after, PolicyAction next, bool isInterleaved, PolicyResource? compatible) =>
         after.Resource is { IsPrimitive: false } whole
@@ -134,7 +137,7 @@ internal static class ProbeOrders
         && part.Parent == whole
         && (!isInterleaved || compatible == part);
 
-    // "Stop this, then do that" also says: look for this first.
+    // An ordering "stop A, then B" also implies "probe A, then B", because the probe may find A active.
     private static void AddForStops(PolicyRun run)
     {
         for (var index = 0; index < run.Orders.Count; index++)

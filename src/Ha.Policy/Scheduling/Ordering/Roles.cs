@@ -2,10 +2,11 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Ordering;
 
-/// <summary>Role and place of a resource as a whole.</summary>
+/// <summary>Determines the role and node of a resource as a whole, including groups, clones and bundles.</summary>
 internal static class Roles
 {
-    /// <summary>The role now, or the next one: of a collection, the highest of its parts.</summary>
+    /// <summary>Returns the current or next role. For a group, clone or bundle it is the highest role among its
+    /// parts.</summary>
     public static Role Of(PolicyResource resource, bool isCurrent)
     {
         if (resource.IsPrimitive)
@@ -23,7 +24,7 @@ internal static class Roles
         return highest;
     }
 
-    /// <summary>Instances of a clone, containers of a bundle, members of a group.</summary>
+    /// <summary>Returns the instances of a clone, the containers of a bundle, or the members of a group.</summary>
     public static IEnumerable<PolicyResource> Parts(PolicyResource resource)
     {
         if (resource.Bundle is not { } bundle)
@@ -34,7 +35,7 @@ internal static class Roles
         return bundle.Replicas.Where(replica => replica.Container is not null).Select(replica => replica.Container!);
     }
 
-    /// <summary>The one node where it is, or will be; null when there are none or several.</summary>
+    /// <summary>Returns the resource's current or assigned node; null if it has none or more than one.</summary>
     public static PolicyNode? NodeOf(PolicyResource resource, bool isCurrent)
     {
         PolicyNode? one = null;

@@ -4,16 +4,19 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>Places resources one after the other. What another one depends on is placed before it.</summary>
+/// <summary>Assigns resources to nodes one at a time. The primary of a colocation is assigned before its
+/// dependent.</summary>
 internal sealed class Assigner(PolicyRun run)
 {
     public PolicyRun Run => run;
 
-    /// <summary>Places a resource, unless it is placed already.</summary>
-    /// <param name="resource">Any kind of resource.</param>
-    /// <param name="preferred">A node that wins when its score is as good as the best.</param>
-    /// <param name="stopIfFailed">Without a node for it, it shall stop; else this was only a try.</param>
-    /// <returns>Its node; of a group the first member's; null for none, and for collections.</returns>
+    /// <summary>Assigns a resource to a node unless it is already assigned.</summary>
+    /// <param name="resource">A resource of any kind.</param>
+    /// <param name="preferred">A node to choose if its score equals the best score.</param>
+    /// <param name="stopIfFailed">True to stop the resource if no node is available; false for a tentative
+    /// assignment.</param>
+    /// <returns>The assigned node (for a group, that of its first member); null if there is none, and for clones and
+    /// bundles.</returns>
     public PolicyNode? Assign(PolicyResource resource, PolicyNode? preferred, bool stopIfFailed) => resource.Kind switch
     {
         ResourceKind.Primitive => AssignPrimitive(resource, preferred, stopIfFailed),
@@ -53,7 +56,7 @@ internal sealed class Assigner(PolicyRun run)
 
         ScoreLines.Show(run, resource, "pcmk__primitive_assign");
 
-        // With fencing wanted and no device, nothing is safe to touch.
+        // If fencing is enabled but no fence device is configured, resources cannot be managed safely.
         if (run.Options.IsFencingEnabled && !run.HasFencingDevice)
         {
             resource.IsManaged = false;
@@ -82,7 +85,7 @@ internal sealed class Assigner(PolicyRun run)
         return resource.AssignedTo;
     }
 
-    // What must hold first, so that wishes choose among what is left.
+    // Applies mandatory colocations first, so that optional ones choose among the remaining nodes.
     private void ApplyColocations(PolicyResource resource)
     {
         var thisWith = ColocationLists.ThisWith(resource);
@@ -141,8 +144,8 @@ internal sealed class Assigner(PolicyRun run)
         }
     }
 
-    // Whether something cannot be placed yet, for it has to heed where another one goes that is being placed. A wish of
-    // that other one must not bring it forward: its must would come to nothing.
+    // True if the primary cannot be assigned yet, because it has a direct or indirect mandatory colocation with the
+    // resource being assigned. Assigning it early for an optional colocation would bypass that mandatory one.
     private static bool MustWaitFor(PolicyResource primary, PolicyResource placed, HashSet<PolicyResource> seen)
     {
         if (primary.IsAssigned || primary.IsBeingAssigned || !seen.Add(primary) || !DependentScores.HasRoom())
@@ -191,11 +194,13 @@ internal sealed class Assigner(PolicyRun run)
         return IsColocated(group) ? first : null;
     }
 
-    /// <summary>Members of a group are on one node, unless a (deprecated) meta attribute says otherwise.</summary>
+    /// <summary>Returns true if a group's members must run on the same node, which is the case unless the deprecated
+    /// meta attribute "collocated" is false.</summary>
     public static bool IsColocated(PolicyResource group) =>
         ValueText.Truth(group.Meta.GetValueOrDefault("collocated"), true);
 
-    // A remote node that gets a connection will be there for others, whatever it is now.
+    // A remote node whose connection is assigned counts as online for the resources assigned later, regardless of its
+    // current state.
     private static void Connect(PolicyResource connection, PolicyNode remote)
     {
         if (connection.AssignedTo is not null && connection.NextRole != Role.Stopped)

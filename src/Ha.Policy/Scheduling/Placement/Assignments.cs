@@ -3,7 +3,7 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>Gives a node to a resource, and takes it back.</summary>
+/// <summary>Records and removes the assignment of a resource to a node.</summary>
 internal static class Assignments
 {
     public static void SetNextRole(PolicyResource resource, Role role, string reason)
@@ -12,11 +12,11 @@ internal static class Assignments
         resource.NextRoleReason = reason;
     }
 
-    /// <summary>Gives a resource (each part of it) a node, or none.</summary>
+    /// <summary>Assigns a resource and all its children to a node, or to none.</summary>
     /// <param name="resource">The resource.</param>
-    /// <param name="node">The node; null for none.</param>
-    /// <param name="force">Take the node whatever its score and state.</param>
-    /// <param name="stopIfFailed">Without a node it shall stop.</param>
+    /// <param name="node">The node, or null for none.</param>
+    /// <param name="force">True to use the node regardless of its score and state.</param>
+    /// <param name="stopIfFailed">True to stop the resource if it gets no node.</param>
     public static void Set(PolicyResource resource, PolicyNode? node, bool force, bool stopIfFailed)
     {
         if (resource.Children.Count > 0)
@@ -29,7 +29,7 @@ internal static class Assignments
             return;
         }
 
-        // A guest may be counted on before its container is up.
+        // A resource may be assigned to a guest node before the guest's container has started.
         if (!force && node is not null
             && (resource.Allowed[node.Index] < 0 || (!Places.CanRun(node) && !node.IsGuest)))
         {
@@ -65,7 +65,7 @@ internal static class Assignments
                 action.IsOptional = false;
             }
             else if (action.Is(Tasks.Start)
-                || action.Is(Tasks.Cancel) // what stops for good takes its monitors along
+                || action.Is(Tasks.Cancel) // a permanent stop also cancels the monitors
                 || (action.Is(Tasks.Monitor) && !OperationDefinitions.IsForStopped(action)))
             {
                 action.IsRunnable = false;
@@ -73,7 +73,7 @@ internal static class Assignments
         }
     }
 
-    /// <summary>Takes the node back from a resource and each part of it.</summary>
+    /// <summary>Removes the assignment of a resource and all its children.</summary>
     public static void Unset(PolicyResource resource)
     {
         foreach (var child in resource.Children)

@@ -2,7 +2,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>Places the containers of a bundle, then what goes with them, then what runs inside.</summary>
+/// <summary>Assigns a bundle: first its containers, then their IP addresses and connections, then the bundled
+/// resource.</summary>
 internal static class BundleAssignment
 {
     public static PolicyNode? Assign(
@@ -13,7 +14,7 @@ internal static class BundleAssignment
             return null;
         }
 
-        // Pacemaker shows these whenever it comes along.
+        // Pacemaker prints these scores on every call, even if the bundle is already assigned.
         var run = assigner.Run;
         ScoreLines.Show(run, resource, "pcmk__bundle_assign");
         if (resource.IsAssigned)
@@ -81,7 +82,8 @@ internal static class BundleAssignment
 
         if (replica.Remote is { } remote)
         {
-            // Through one remote node only one connection can be nested, so both come from the same host.
+            // If the container is on a remote node, its connection must run on the same cluster node as that remote
+            // node's connection.
             if (replica.Container?.AssignedTo is { IsRemoteKind: true, RemoteResource: { } host })
             {
                 InternalColocations.Join(
@@ -113,7 +115,7 @@ internal static class BundleAssignment
             }
         }
 
-        // The clone around it is placed afterwards, and must not start now.
+        // Mark the parent clone as being assigned, so that assigning this instance does not assign the whole clone yet.
         var isParentBusy = child.Parent is { IsBeingAssigned: true };
         if (child.Parent is { } parent)
         {

@@ -3,15 +3,16 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>What nodes offer and resources need. Source: Pacemaker Explained, "Utilization and Placement Strategy".
-/// </summary>
+/// <summary>Compares the capacity of nodes with the utilization of resources. Source: Pacemaker Explained, "Utilization
+/// and Placement Strategy".</summary>
 internal static class Capacities
 {
     public static void Take(PolicyNode node, PolicyResource resource) => Change(node.Utilization, resource, -1);
 
     public static void GiveBack(PolicyNode node, PolicyResource resource) => Change(node.Utilization, resource, 1);
 
-    /// <summary>Negative when the first node has more of more things left.</summary>
+    /// <summary>Returns a negative number if the first node has more free capacity in more utilization attributes than
+    /// the second.</summary>
     public static int Compare(PolicyNode one, PolicyNode other)
     {
         var result = 0;
@@ -31,9 +32,9 @@ internal static class Capacities
         return result;
     }
 
-    /// <summary>Bans nodes that have no room for a resource and all that must be with it; where no node has that, nodes
-    /// that have no room for the resource alone.</summary>
-    /// <returns>The node with the most room, where none has room for all.</returns>
+    /// <summary>Bans the nodes that lack capacity for a resource and everything that must run with it. If no node has
+    /// that much, bans only the nodes that lack capacity for the resource itself.</summary>
+    /// <returns>The node with the most free capacity if no node can hold all the resources; otherwise null.</returns>
     public static PolicyNode? BanWhereTooSmall(PolicyRun run, PolicyResource resource)
     {
         if (run.Options.Placement == "default")
@@ -129,7 +130,7 @@ internal static class Capacities
         }
     }
 
-    /// <summary>Adds a resource and all that must be on the same node.</summary>
+    /// <summary>Collects a resource and all resources that must run on the same node.</summary>
     private static void Gather(
         PolicyRun run, PolicyResource resource, PolicyResource origin, List<PolicyResource> together)
     {
@@ -201,7 +202,7 @@ internal static class Capacities
 
                 break;
             case ResourceKind.Clone:
-                // One instance stands for the others, unless one is in the list already.
+                // Count the utilization of one instance, unless an instance is already in the list.
                 if (resource.Children.Count > 0 && !resource.Children.Exists(child =>
                     together.Contains(child) || child.Children.Exists(together.Contains)))
                 {

@@ -2,7 +2,7 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>Places the instances of a clone, and decides who is promoted.</summary>
+/// <summary>Assigns a clone's instances to nodes and chooses the instances to promote.</summary>
 internal static class CloneAssignment
 {
     public static PolicyNode? Assign(
@@ -50,7 +50,8 @@ internal static class CloneAssignment
         return null;
     }
 
-    // Who wants to be with an unpromoted instance wants an instance there, but no promotion.
+    // Removes the scores added by colocations with the unpromoted role. They should attract an instance to a node, but
+    // not its promotion.
     private static void TakeBack(NodeTable scores, NodeTable before, NodeTable after)
     {
         for (var node = 0; node < scores.Length; node++)

@@ -4,7 +4,7 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>What the places of a clone's or a bundle's instances mean for a dependent.</summary>
+/// <summary>Applies a colocation whose primary is a clone or bundle to the dependent's scores.</summary>
 internal static class CollectiveColocations
 {
     public static void WithClone(
@@ -44,7 +44,7 @@ internal static class CollectiveColocations
 
             foreach (var instance in clone.Children)
             {
-                // Of a clone with roles, an instance without a place says nothing.
+                // For a promotable clone, unassigned instances do not affect the dependent's scores.
                 if (!clone.IsPromotable || Roles.NodeOf(instance, isCurrent: false) is not null)
                 {
                     ColocationScores.WithPart(run, dependent, instance, colocation);
@@ -66,8 +66,8 @@ internal static class CollectiveColocations
         KeepTo(run, dependent, clone, colocation, hosts);
     }
 
-    // Who would like to be away from a clone that is everywhere cannot: heard for some of the nodes only, the wish
-    // would send it from one instance to the next with every plan.
+    // True if an optional anti-colocation cannot be satisfied because the clone runs on every usable node. Applying it
+    // to only some instances would move the dependent between their nodes with every plan.
     private static bool IsInVain(
         PolicyRun run, PolicyResource dependent, PolicyResource clone, PolicyColocation colocation)
     {
@@ -106,7 +106,7 @@ internal static class CollectiveColocations
             return;
         }
 
-        // Instances of other collections always go with the one replica on their node.
+        // A clone or bundle that is colocated with a bundle is always interleaved with its replicas.
         if (colocation.Dependent.IsCollective && GoesInPairs(colocation))
         {
             Interleave(run, dependent, bundle, colocation);
@@ -138,11 +138,11 @@ internal static class CollectiveColocations
         }
     }
 
-    // To be away from a collection is to be away from all of it: kept from one instance only, each would move to
-    // another one's node, with every plan anew.
+    // An anti-colocation applies to all instances and is never interleaved. If each dependent avoided only one
+    // instance, it would move to another instance's node with every plan.
     private static bool GoesInPairs(PolicyColocation colocation) => colocation.Score >= 0;
 
-    // Each instance of the dependent goes with the one instance of the primary on its node.
+    // With interleaving, each instance of the dependent is colocated with the primary's instance on the same node.
     private static bool CanInterleave(PolicyColocation colocation)
     {
         var dependent = colocation.Dependent;
@@ -174,13 +174,14 @@ internal static class CollectiveColocations
         }
     }
 
-    /// <summary>The instance that is where a resource is; while that has no node, on the best of its nodes.</summary>
+    /// <summary>Returns the instance on the node that <paramref name="match"/> is assigned to. If that resource is
+    /// unassigned, tries its allowed nodes in order of preference.</summary>
     private static PolicyResource? Compatible(
         PolicyRun run, PolicyResource match, PolicyResource collection, Role role)
     {
         if (Roles.NodeOf(match, isCurrent: false) is { } place)
         {
-            // What runs in a bundle is where its container is.
+            // A bundled resource counts as running on its container's host.
             var host = NodeAttributes.IsBundled(match) && NodeAttributes.IsOfBundle(place)
                 ? place.RemoteResource!.Launcher?.AssignedTo
                 : place;
@@ -230,7 +231,7 @@ internal static class CollectiveColocations
             }
         }
 
-        // Where both are promoted, the dependent's own place must not be narrowed: its promotion will be.
+        // If both roles are Promoted, the colocation restricts the dependent's promotion, not its placement.
         if (colocation.Score >= Scores.Infinity
             && (colocation.DependentRole != Role.Promoted || colocation.PrimaryRole != Role.Promoted))
         {
@@ -238,7 +239,7 @@ internal static class CollectiveColocations
         }
     }
 
-    // Of a group, its first member's.
+    // For a cloned group, uses the score of the first member.
     private static int ScoreOf(PolicyResource instance)
     {
         var placed = instance;
@@ -287,7 +288,7 @@ internal static class CollectiveColocations
         }
     }
 
-    // Some instance of the primary has the role where the dependent is.
+    // True if the primary has an instance in the colocation's role on the dependent's node.
     private static bool IsWithRole(PolicyResource dependent, PolicyResource clone, PolicyColocation colocation)
     {
         if (Roles.NodeOf(dependent, isCurrent: false) is not { } place)
@@ -310,7 +311,8 @@ internal static class CollectiveColocations
         return false;
     }
 
-    // Bans every node that none of these is, and adds the scores that they have.
+    // Bans the dependent from every node that matches none of the hosts, and adds the host's score to the matching
+    // nodes.
     private static void KeepTo(
         PolicyRun run, PolicyResource dependent, PolicyResource primary, PolicyColocation colocation,
         List<(PolicyNode Node, int Score)> hosts)

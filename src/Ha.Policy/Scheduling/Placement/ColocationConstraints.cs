@@ -5,7 +5,7 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>Colocation constraints and their sets, as pairs of a dependent and its primary.</summary>
+/// <summary>Converts colocation constraints and their resource sets into pairs of a dependent and a primary.</summary>
 internal static class ColocationConstraints
 {
     public static void Unpack(PolicyRun run, ColocationConstraint colocation)
@@ -27,7 +27,7 @@ internal static class ColocationConstraints
         var primaries = Expand(run, primaryId);
         if (dependents is not null || primaries is not null)
         {
-            // A tag or template stands for all that bear it, in no order among themselves.
+            // A tag or template is treated as an unordered set of the resources that use it.
             UnpackSets(run, colocation,
             [
                 Loose(dependentId, dependents, colocation.ResourceRole),
@@ -60,7 +60,7 @@ internal static class ColocationConstraints
         Role = role,
     };
 
-    // Each set depends on the one that is written after it.
+    // Each set depends on the set that follows it in the constraint.
     private static void UnpackSets(
         PolicyRun run, ColocationConstraint colocation, ValueList<ResourceSet> sets, int score)
     {
@@ -89,7 +89,7 @@ internal static class ColocationConstraints
         var own = set.Score is null ? score : Scores.Parse(set.Score, 0);
         if (own < 0)
         {
-            // To keep all of them apart each must avoid every one before it.
+            // To keep all members apart, each one must be anti-colocated with every earlier member.
             for (var index = 1; index < members.Count; index++)
             {
                 for (var other = 0; other < index; other++)
@@ -111,7 +111,8 @@ internal static class ColocationConstraints
         }
     }
 
-    // Of a sequential set only its end towards the other set counts: the rest follows.
+    // For a sequential set, only one end is colocated with the other set. The other members follow through the
+    // colocations within the set.
     private static void Between(
         PolicyRun run, ColocationConstraint colocation, (ResourceSet Set, List<PolicyResource> Members) dependents,
         (ResourceSet Set, List<PolicyResource> Members) primaries, int score)
@@ -158,12 +159,13 @@ internal static class ColocationConstraints
         }
     }
 
-    // Started is what everything is that is not more: it narrows nothing.
+    // Every active instance counts as Started, so that role is the same as no role restriction.
     private static Role Narrow(string? text) => ValueText.RoleOf(text) is var role && role == Role.Started
         ? Role.Unknown
         : role;
 
-    // On one node the second may take its role only when the first has left its own.
+    // For a mandatory anti-colocation, a resource may take its role on a node only after the other resource has left
+    // its role there.
     private static void KeepApart(
         PolicyRun run, PolicyResource first, Role firstRole, PolicyResource then, Role thenRole,
         Constraint source)

@@ -2,14 +2,15 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>Which colocations bear on a resource: its own, and those that it has from what it is part of.</summary>
+/// <summary>Finds the colocations that affect a resource: its own, and those inherited from its group, clone or
+/// bundle.</summary>
 internal static class ColocationLists
 {
-    /// <summary>Adds a colocation to the run and to both of its resources, in the order in which they are looked at.
-    /// </summary>
+    /// <summary>Adds a colocation to the run and to both of its resources, whose lists are kept in evaluation
+    /// order.</summary>
     public static void Register(PolicyRun run, PolicyColocation colocation)
     {
-        // With itself everything is anyway: sets may name a resource twice.
+        // Ignore a colocation of a resource with itself, which occurs if a set lists the resource twice.
         if (colocation.Dependent == colocation.Primary)
         {
             return;
@@ -20,15 +21,17 @@ internal static class ColocationLists
         Insert(colocation.Primary.WithThis, colocation, byPrimary: false);
     }
 
-    /// <summary>Colocations in which the resource is the dependent. The list must not be changed.</summary>
+    /// <summary>Returns the colocations in which the resource is the dependent. The caller must not modify the
+    /// list.</summary>
     public static List<PolicyColocation> ThisWith(PolicyResource resource) => Of(resource, byPrimary: true);
 
-    /// <summary>Colocations in which the resource is the primary. The list must not be changed.</summary>
+    /// <summary>Returns the colocations in which the resource is the primary. The caller must not modify the
+    /// list.</summary>
     public static List<PolicyColocation> WithThis(PolicyResource resource) => Of(resource, byPrimary: false);
 
     private static List<PolicyColocation> Of(PolicyResource resource, bool byPrimary)
     {
-        // Most resources stand alone: their own list is all.
+        // Fast path: a top-level primitive has only its own colocations.
         if (resource.IsPrimitive && resource.Parent is null)
         {
             return byPrimary ? resource.ThisWith : resource.WithThis;
@@ -39,7 +42,8 @@ internal static class ColocationLists
         return list;
     }
 
-    /// <summary>Adds what a resource has to say about another one (itself, or a part of it).</summary>
+    /// <summary>Adds those colocations of <paramref name="resource"/> that apply to <paramref name="about"/>, which is
+    /// the same resource, a descendant or another member of its group.</summary>
     private static void Collect(
         List<PolicyColocation> list, PolicyResource resource, PolicyResource about, bool byPrimary)
     {
@@ -79,8 +83,8 @@ internal static class ColocationLists
         }
     }
 
-    // What is colocated with a group is with its last member; what the group is colocated with, its first member is
-    // with. What is said of one member by a person bears on all of them.
+    // A colocation with the group as primary applies to its last member, and one with the group as dependent applies to
+    // its first member. Those members also get the explicit colocations of the other members.
     private static void OfGroup(
         List<PolicyColocation> list, PolicyResource group, PolicyResource about, bool byPrimary)
     {
@@ -121,7 +125,8 @@ internal static class ColocationLists
         }
     }
 
-    // Behind a member that stays where it is, whatever that means, the others must look for themselves.
+    // An unmanaged member stays on its node regardless of colocations, so the members after it must apply the group's
+    // mandatory colocations themselves.
     private static bool IsAfterUnmanaged(PolicyResource group, PolicyResource about)
     {
         foreach (var member in group.Children)
@@ -140,7 +145,8 @@ internal static class ColocationLists
         return false;
     }
 
-    // What runs inside has no say in places, but in promotions: once that is decided, it has the bundle's colocations.
+    // The bundled resource inherits the bundle's colocations only for choosing promotions, that is, after its instances
+    // have been assigned.
     private static bool IsChoosingRoles(PolicyResource bundle, PolicyResource about)
     {
         var child = bundle.Bundle!.Child;
@@ -173,7 +179,7 @@ internal static class ColocationLists
         }
     }
 
-    // Equal ones stay as they were written.
+    // Inserts in sorted order. Colocations that compare equal keep their configuration order.
     private static void Insert(List<PolicyColocation> list, PolicyColocation colocation, bool byPrimary)
     {
         var at = 0;

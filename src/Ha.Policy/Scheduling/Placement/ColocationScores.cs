@@ -2,25 +2,25 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>What a colocation can still change.</summary>
+/// <summary>What a colocation can still affect at the current stage of assignment.</summary>
 internal enum ColocationEffect
 {
     Nothing,
 
-    /// <summary>The dependent's place.</summary>
+    /// <summary>The dependent's placement.</summary>
     Place,
 
-    /// <summary>Which instances of the dependent are promoted.</summary>
+    /// <summary>The choice of the dependent's instances to promote.</summary>
     Promotion,
 }
 
-/// <summary>What the place of a primary means for a dependent.</summary>
+/// <summary>Applies a colocation to the dependent's scores, based on where the primary is assigned.</summary>
 internal static class ColocationScores
 {
-    /// <summary>Changes the scores of a dependent (or its priority for promotion).</summary>
-    /// <param name="run">The run.</param>
-    /// <param name="dependent">The dependent of the colocation, or a part of it.</param>
-    /// <param name="primary">The primary of the colocation, or a part of it.</param>
+    /// <summary>Updates the dependent's node scores or its promotion priority.</summary>
+    /// <param name="run">The scheduler run.</param>
+    /// <param name="dependent">The colocation's dependent, or one of its members or instances.</param>
+    /// <param name="primary">The colocation's primary, or one of its members or instances.</param>
     /// <param name="colocation">The colocation.</param>
     public static void Apply(
         PolicyRun run, PolicyResource dependent, PolicyResource primary, PolicyColocation colocation)
@@ -80,8 +80,8 @@ internal static class ColocationScores
         }
     }
 
-    // To be with a group as a must is to be with the whole of it, so with its last member; for a wish the first one
-    // will do.
+    // A mandatory colocation with a group needs the whole group to run, so it uses the last member. Any other
+    // colocation uses the first member.
     private static void WithGroup(
         PolicyRun run, PolicyResource dependent, PolicyResource group, PolicyColocation colocation)
     {
@@ -104,11 +104,11 @@ internal static class ColocationScores
         }
     }
 
-    /// <summary>What a colocation can change as things stand.</summary>
-    /// <param name="dependent">The dependent, or a part of it.</param>
-    /// <param name="primary">The primary, or a part of it.</param>
+    /// <summary>Returns what a colocation can affect in the current state of assignment.</summary>
+    /// <param name="dependent">The dependent, or one of its members or instances.</param>
+    /// <param name="primary">The primary, or one of its members or instances.</param>
     /// <param name="colocation">The colocation.</param>
-    /// <param name="isPreview">Take it that neither is placed yet.</param>
+    /// <param name="isPreview">True to evaluate as if neither resource had been assigned yet.</param>
     public static ColocationEffect Bears(
         PolicyResource dependent, PolicyResource primary, PolicyColocation colocation, bool isPreview)
     {
@@ -139,7 +139,8 @@ internal static class ColocationScores
             : ColocationEffect.Place;
     }
 
-    /// <summary>The instance of a promotable clone that a resource is, or is a member of; null for none.</summary>
+    /// <summary>Returns the promotable clone instance that is, or contains, the resource; null if there is
+    /// none.</summary>
     public static PolicyResource? PromotableOf(PolicyResource resource)
     {
         for (var at = resource; at is not null; at = at.Parent)
@@ -153,7 +154,8 @@ internal static class ColocationScores
         return null;
     }
 
-    /// <summary>Of a bundle's container what runs inside: it is that which has the roles.</summary>
+    /// <summary>Returns the bundled resource for a bundle's container, because that resource has the roles. Returns any
+    /// other resource unchanged.</summary>
     public static PolicyResource InsideOf(PolicyResource resource)
     {
         if (resource.Parent is { Bundle: { } bundle })
@@ -197,7 +199,7 @@ internal static class ColocationScores
             }
             else if (IsSame(NodeAttributes.ForColocation(node, colocation.NodeAttribute, dependent), wanted))
             {
-                // A must is no wish: it adds nothing where it holds, and bans the rest.
+                // A mandatory colocation adds nothing to the matching nodes; it only bans the others.
                 if (colocation.Score < Scores.Infinity)
                 {
                     table.Add(node.Index, colocation.Score);

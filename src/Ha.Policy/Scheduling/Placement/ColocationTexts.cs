@@ -4,15 +4,17 @@ using Ha.Policy.Scheduling.Ordering;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>What colocations do to scores, in words. Called only while somebody wants reasons.</summary>
+/// <summary>Records the explanations for the score changes that colocations cause. Used only if reasons were
+/// requested.</summary>
 internal static class ColocationTexts
 {
-    /// <summary>What the place of a primary gives to each node of its dependent.</summary>
-    /// <param name="run">The run.</param>
-    /// <param name="dependent">The dependent, or the part of it that is placed.</param>
-    /// <param name="primary">The primary, or the part of it that counts.</param>
+    /// <summary>Records how the primary's placement changes the dependent's score on each node.</summary>
+    /// <param name="run">The scheduler run.</param>
+    /// <param name="dependent">The dependent, or its member or instance that is being assigned.</param>
+    /// <param name="primary">The primary, or its member or instance that the colocation uses.</param>
     /// <param name="colocation">The colocation.</param>
-    /// <param name="wanted">Value of the node attribute where the primary is; null for nowhere.</param>
+    /// <param name="wanted">The value of the colocation's node attribute on the primary's node; null if the primary is
+    /// unassigned.</param>
     public static void ExplainPlace(
         PolicyRun run, PolicyResource dependent, PolicyResource primary, PolicyColocation colocation, string? wanted)
     {
@@ -43,14 +45,15 @@ internal static class ColocationTexts
         }
     }
 
-    /// <summary>What the places of a collection's instances give to a node of a dependent.</summary>
-    /// <param name="run">The run.</param>
+    /// <summary>Records how the placement of a clone's or bundle's instances changes the dependent's score on a
+    /// node.</summary>
+    /// <param name="run">The scheduler run.</param>
     /// <param name="dependent">The dependent.</param>
-    /// <param name="primary">The collection.</param>
+    /// <param name="primary">The clone or bundle.</param>
     /// <param name="colocation">The colocation.</param>
-    /// <param name="node">The node; null for all.</param>
-    /// <param name="score">What the node gets; null where no instance is there.</param>
-    /// <param name="isNowhere">No instance is anywhere.</param>
+    /// <param name="node">The node; null for all nodes.</param>
+    /// <param name="score">The score added; null if the node has no instance.</param>
+    /// <param name="isNowhere">True if no node has an instance.</param>
     public static void ExplainHosts(
         PolicyRun run, PolicyResource dependent, PolicyResource primary, PolicyColocation colocation, PolicyNode? node,
         int? score, bool isNowhere)
@@ -67,11 +70,11 @@ internal static class ColocationTexts
             Words(dependent, primary, colocation) + where, OriginOf(dependent, colocation));
     }
 
-    /// <summary>What the wishes of a dependent changed in the scores of its primary.</summary>
-    /// <param name="run">The run.</param>
+    /// <summary>Records how the dependent's node preferences changed the primary's scores.</summary>
+    /// <param name="run">The scheduler run.</param>
     /// <param name="primary">The primary.</param>
     /// <param name="colocation">The colocation.</param>
-    /// <param name="before">The primary's scores before.</param>
+    /// <param name="before">The primary's scores before the change.</param>
     public static void ExplainWishes(
         PolicyRun run, PolicyResource primary, PolicyColocation colocation, NodeTable before)
     {
@@ -102,7 +105,7 @@ internal static class ColocationTexts
         }
     }
 
-    /// <summary>What a colocation adds to the promotion score of an instance.</summary>
+    /// <summary>Records a colocation's contribution to an instance's promotion score.</summary>
     public static void ExplainPromotion(
         PolicyRun run, PolicyResource instance, PolicyColocation colocation, int score) =>
         run.ExplainPromotion(

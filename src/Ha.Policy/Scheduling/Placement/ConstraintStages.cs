@@ -4,7 +4,8 @@ using Ha.Policy.Scheduling.Ordering;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>Constraints, resolved to resources and nodes.</summary>
+/// <summary>The scheduler stage that applies node health and resolves the configured constraints to resources and
+/// nodes.</summary>
 internal static class ConstraintStages
 {
     public static void Unpack(PolicyRun run)

@@ -3,22 +3,22 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>What dependents wish, as scores for their primary: a resource would rather go where those can follow.
-/// </summary>
+/// <summary>Adds the node preferences of dependents to their primary's scores, so that the primary prefers nodes where
+/// its dependents can also run.</summary>
 internal static class DependentScores
 {
-    /// <summary>Marks a node for which only what is not negative counts, and which is lost; no score reaches it.
-    /// </summary>
+    /// <summary>A sentinel below any real score. It marks a node whose positive score would have become negative in a
+    /// merge with <see cref="ScoreMerge.OnlyPositive"/>.</summary>
     private const int Unusable = Scores.MinusInfinity * 100;
 
-    /// <summary>More than any sound configuration needs for one resource.</summary>
+    /// <summary>The merge limit for one colocation. It exceeds what any reasonable configuration needs.</summary>
     private const int MergesAtOnce = 20_000;
 
-    /// <summary>About a second's worth.</summary>
+    /// <summary>The merge limit for a whole run, which corresponds to about one second of work.</summary>
     private const int MergesInAll = 1_000_000;
 
-    /// <summary>Adds the wishes of a colocation's dependent, and of what depends on that, to a primary's nodes.
-    /// </summary>
+    /// <summary>Adds the scores of a colocation's dependent, and recursively of its dependents, to the primary's
+    /// scores.</summary>
     public static void Add(PolicyRun run, PolicyColocation colocation, PolicyResource primary)
     {
         if (!HasInfluence(colocation))
@@ -32,7 +32,7 @@ internal static class DependentScores
             MustBeUsable = true,
         };
 
-        // The dependent itself counts always, what rests on it as far as the limits allow.
+        // The direct dependent is always merged. Its own dependents are merged only until the limit is reached.
         run.MergeLimit = Math.Min(run.MergeCount + MergesAtOnce, MergesInAll);
         var before = primary.Allowed;
         primary.Allowed = Merge(
@@ -47,8 +47,8 @@ internal static class DependentScores
 
     public static float FactorOf(PolicyColocation colocation) => colocation.Score / (float)Scores.Infinity;
 
-    /// <summary>True when the dependent's wishes count: where somebody wants that, or the primary is not running yet.
-    /// The wishes of a connection do not move a healthy container.</summary>
+    /// <summary>Returns true if the dependent's preferences influence the primary: the colocation has influence, or the
+    /// primary is not active. A bundle's connection never moves a healthy container.</summary>
     public static bool HasInfluence(PolicyColocation colocation, PolicyResource? primary = null)
     {
         primary ??= colocation.Primary;
@@ -63,19 +63,21 @@ internal static class DependentScores
     private static bool IsReplicaConnection(PolicyResource resource) =>
         resource.RemoteNode is not null && NodeAttributes.IsBundled(resource);
 
-    /// <summary>Chains of colocations may be as long as a configuration makes them.</summary>
+    /// <summary>Returns true if enough stack is left to recurse further. Colocation chains can be arbitrarily
+    /// long.</summary>
     public static bool HasRoom() => RuntimeHelpers.TryEnsureSufficientExecutionStack();
 
-    /// <summary>The scores of nodes with those of a source added, and of what is colocated with the source in turn.
-    /// </summary>
-    /// <param name="run">The run.</param>
-    /// <param name="source">Whose scores are added.</param>
-    /// <param name="target">For whom; null to begin with the source's own scores.</param>
-    /// <param name="nodes">The scores so far; null to begin with the source's own.</param>
-    /// <param name="colocation">The colocation that joins source and target; null where there is none.</param>
-    /// <param name="factor">How much of the scores counts.</param>
-    /// <param name="merge">In which way.</param>
-    /// <returns>A new table, or the old one where nothing is to be added.</returns>
+    /// <summary>Adds a source resource's scores, and recursively those of the resources colocated with it, to a score
+    /// table.</summary>
+    /// <param name="run">The scheduler run.</param>
+    /// <param name="source">The resource whose scores are added.</param>
+    /// <param name="target">The resource that the table belongs to; ignored if <paramref name="nodes"/> is
+    /// null.</param>
+    /// <param name="nodes">The scores so far; null to start with the source's own scores.</param>
+    /// <param name="colocation">The colocation between source and target; null if there is none.</param>
+    /// <param name="factor">The weight applied to the source's scores.</param>
+    /// <param name="merge">The merge options.</param>
+    /// <returns>A new table, or the given one if nothing was added.</returns>
     public static NodeTable Merge(
         PolicyRun run, PolicyResource source, PolicyResource target, NodeTable? nodes, PolicyColocation? colocation,
         float factor, ScoreMerge merge)
@@ -114,7 +116,7 @@ internal static class DependentScores
         return Finish(run, work, merge);
     }
 
-    // The other members come in through one end: each is colocated with the one before it.
+    // Merging one end of the group is enough, because the implicit colocations between members bring in the rest.
     private static NodeTable MergeGroup(
         PolicyRun run, PolicyResource group, PolicyResource target, NodeTable? nodes, PolicyColocation? colocation,
         float factor, ScoreMerge merge)
@@ -232,8 +234,9 @@ internal static class DependentScores
         return best;
     }
 
-    // A primary does not go to nodes that a dependent avoids, only because that avoids the primary too; but it makes
-    // room for a dependent that has one node left, if it would rather not stay.
+    // Two negative scores would attract the primary to the nodes that its anti-colocated dependent avoids, so they are
+    // normally skipped. They apply only if the dependent has a single allowed node, has influence, and outweighs the
+    // primary's stickiness.
     private static bool IsDoubleNegative(PolicyRun run, PolicyColocation colocation, int score) =>
         colocation.Primary.Stickiness >= -score || !HasInfluence(colocation)
         || !IsAllowedOnOne(run, colocation.Dependent);
@@ -252,7 +255,7 @@ internal static class DependentScores
         return count == 1;
     }
 
-    // Rounded half away from zero in single precision; what is not zero stays so.
+    // Multiplies in single precision and rounds half away from zero. A nonzero product never rounds to zero.
     private static int Weigh(float factor, int score)
     {
         var exact = factor * score;
@@ -263,15 +266,15 @@ internal static class DependentScores
     }
 }
 
-/// <summary>In which way scores are merged.</summary>
+/// <summary>Options for merging colocation scores.</summary>
 internal readonly record struct ScoreMerge
 {
-    /// <summary>Follow what the source is colocated with, rather than what is colocated with the source.</summary>
+    /// <summary>True to follow the source's primaries instead of its dependents.</summary>
     public bool ByPrimary { get; init; }
 
-    /// <summary>Only what leaves a node usable counts.</summary>
+    /// <summary>True to keep the merged scores from making an allowed node's score negative.</summary>
     public bool OnlyPositive { get; init; }
 
-    /// <summary>Scores that would leave no node are left out.</summary>
+    /// <summary>True to skip a source whose scores would leave no usable node.</summary>
     public bool MustBeUsable { get; init; }
 }

@@ -3,8 +3,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>Spreads instances of a clone (or containers of a bundle) over nodes: first those that can stay where they
-/// are, then the rest.</summary>
+/// <summary>Distributes a clone's instances, or a bundle's containers, across nodes: first the instances that can stay
+/// on their current node, then the rest.</summary>
 internal static class InstanceAssignment
 {
     public static void Assign(
@@ -57,7 +57,7 @@ internal static class InstanceAssignment
 
                 BanUnavailable(run, instance, maximumPerNode);
 
-                // One too many: it stops, but it does not count as placed, so what is to be with the clone ignores it.
+                // A surplus instance is stopped but left unassigned, so that colocations with the clone ignore it.
                 Assignments.Set(instance, null, force: true, stopIfFailed: true);
                 Assignments.Unset(instance);
                 continue;
@@ -70,7 +70,8 @@ internal static class InstanceAssignment
         }
     }
 
-    // A healthy instance may keep its node while that has no more than its share.
+    // Returns the instance's current node if the instance is healthy and the node has fewer than its share of
+    // instances.
     private static PolicyNode? OwnNode(PolicyResource instance, int perNode)
     {
         if (instance.IsAssigned || Places.Current(instance) is not { } node || instance.HasFailed
@@ -83,13 +84,13 @@ internal static class InstanceAssignment
         return table.Has(node.Index) && table.CountOn(node.Index) >= perNode ? null : node;
     }
 
-    // Where another node is better, that node will get some instance, though not necessarily this one: a place is set
-    // aside there, and this one is offered its own node again. So nodes get what they deserve, and few move.
+    // Tries to keep an instance on its current node. If another node scores higher, a slot there is reserved for some
+    // instance and the current node is tried again. The best nodes thus get instances with as few moves as possible.
     private static bool AssignToOwn(
         Assigner assigner, PolicyResource instance, PolicyNode own, int maximumPerNode, int available)
     {
         BanUnavailable(assigner.Run, instance, maximumPerNode);
-        // Below zero it may still be the right place: what is colocated with it has not been heard yet.
+        // A negative score does not rule out the node yet, because colocations have not been applied.
         if (!instance.Allowed.Has(own.Index) || instance.Allowed[own.Index] <= Scores.MinusInfinity)
         {
             return false;
@@ -133,8 +134,8 @@ internal static class InstanceAssignment
         return true;
     }
 
-    // A node that is wanted more may get more than its share. Who is there already and would choose it stays, before
-    // others come: else two of them change places with every plan.
+    // A preferred node may get more than its even share. Instances that already run there and would choose it again are
+    // assigned first; otherwise two instances would swap nodes with every plan.
     private static int AssignToChosen(
         Assigner assigner, List<PolicyResource> instances, int maximumPerNode, int available)
     {
@@ -258,7 +259,7 @@ internal static class InstanceAssignment
         var collection = instance.Parent ?? instance;
         if (top.CountOn(node.Index) < maximum)
         {
-            // A ban of the whole is told of the whole.
+            // A ban (-INFINITY) is already reported for the clone itself, so report only finite negative scores here.
             if (top[node.Index] is < 0 and > Scores.MinusInfinity)
             {
                 run.Explain(

@@ -3,15 +3,15 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>In which order instances are placed: first those that least should move.</summary>
+/// <summary>Determines the order in which clone instances are assigned. Instances with the strongest claim to stay on
+/// their node come first.</summary>
 internal static class InstanceOrder
 {
-    /// <summary>Sorts instances; equal ones keep their order.</summary>
+    /// <summary>Sorts instances into assignment order. The sort is stable.</summary>
     public static void Sort(PolicyRun run, List<PolicyResource> instances) =>
         Sort(instances, (one, other) => Compare(run, one, other));
 
-    /// <summary>Sorts by merging, as these comparisons need not agree with each other on every three instances.
-    /// </summary>
+    /// <summary>Sorts with a stable merge sort, which tolerates comparisons that are not transitive.</summary>
     public static void Sort(List<PolicyResource> instances, Comparison<PolicyResource> compare)
     {
         if (instances.Count < 2)
@@ -19,7 +19,7 @@ internal static class InstanceOrder
             return;
         }
 
-        // The first half is the smaller one where they differ.
+        // For an odd count, the first half is the smaller one.
         var half = instances.Count / 2;
         var left = instances.GetRange(0, half);
         var right = instances.GetRange(half, instances.Count - half);
@@ -101,7 +101,7 @@ internal static class InstanceOrder
         return order != 0 ? order : Number(one.Id).CompareTo(Number(other.Id));
     }
 
-    // A node on which an instance is not wanted any more counts as none.
+    // If the instance is no longer allowed on its current node, treat it as having no node.
     private static bool IsAllowed(PolicyResource resource, ref PolicyNode? node)
     {
         if (node is null || (resource.Allowed.Has(node.Index) && resource.Allowed[node.Index] >= 0))
@@ -126,7 +126,8 @@ internal static class InstanceOrder
         return right.FirstScore.CompareTo(left.FirstScore);
     }
 
-    // What others that are colocated with the clone say to an instance's present node.
+    // Returns the score of an instance's current node after adding the scores of the resources colocated with the
+    // clone.
     private static int WithColocations(PolicyRun run, PolicyResource instance, PolicyNode node)
     {
         var table = new NodeTable(run.Nodes.Count);
@@ -150,7 +151,7 @@ internal static class InstanceOrder
         return table[node.Index];
     }
 
-    /// <summary>Number of an instance; 0 for an id without one.</summary>
+    /// <summary>Returns the instance number from an ID; 0 if the ID has none.</summary>
     public static int Number(string id)
     {
         var at = id.LastIndexOf(':');

@@ -2,7 +2,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>Colocations that groups and containers bring along, and nodes that are nothing for connections.</summary>
+/// <summary>Adds the implicit colocations of groups, bundles and containers, and bans connections and fence devices
+/// from remote nodes.</summary>
 internal static class InternalColocations
 {
     private const int Preferred = 10_000;
@@ -50,7 +51,7 @@ internal static class InternalColocations
 
     private static void AddForPrimitive(PolicyRun run, PolicyResource resource)
     {
-        // What is left alone brings nothing along.
+        // Unmanaged resources get no implicit colocations.
         if (!resource.IsManaged)
         {
             return;
@@ -67,8 +68,8 @@ internal static class InternalColocations
             }
             else
             {
-                // The connection to a bundle's container may be made from elsewhere, if the container is on a remote
-                // node.
+                // A bundle's connection only prefers its container's node, because it must run elsewhere if the
+                // container is on a remote node.
                 var score = NodeAttributes.IsBundled(resource) && resource.RemoteNode is not null
                     ? Preferred
                     : Scores.Infinity;
@@ -112,7 +113,7 @@ internal static class InternalColocations
         }
     }
 
-    /// <summary>Adds a colocation that nobody wrote.</summary>
+    /// <summary>Adds an implicit colocation.</summary>
     public static void Join(
         PolicyRun run, string id, int score, PolicyResource dependent, PolicyResource primary, bool hasInfluence) =>
         ColocationLists.Register(run, new PolicyColocation

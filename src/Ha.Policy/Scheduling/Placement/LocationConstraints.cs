@@ -7,10 +7,12 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>Location constraints: by resource, tag, template, pattern or set; by node or rules.</summary>
+/// <summary>Converts location constraints into node scores. A constraint selects resources by ID, tag, template,
+/// pattern or set, and nodes by name or rule.</summary>
 internal static class LocationConstraints
 {
-    /// <summary>Begins the ids of constraints that stand for one-time moves; a person's ids may not.</summary>
+    /// <summary>The ID prefix of the constraints generated for one-time moves. Configured IDs must not use
+    /// it.</summary>
     public const string MovePrefix = "one-time-move-";
 
     public static void Unpack(PolicyRun run, LocationConstraint location)
@@ -46,7 +48,7 @@ internal static class LocationConstraints
         }
     }
 
-    // Only what is of the top level is looked at.
+    // Patterns are matched against top-level resources only.
     private static void UnpackPattern(PolicyRun run, LocationConstraint location, string pattern)
     {
         var isNegated = pattern.StartsWith('!');
@@ -69,12 +71,12 @@ internal static class LocationConstraints
         }
     }
 
-    /// <summary>True where a pattern, which may be negated, means this resource.</summary>
+    /// <summary>Returns true if a pattern selects the resource. A leading "!" negates the pattern.</summary>
     public static bool Fits(string pattern, string resource) =>
         Compile(pattern.StartsWith('!') ? pattern[1..] : pattern) is { } expression
         && expression.IsMatch(resource) != pattern.StartsWith('!');
 
-    // In linear time whatever the pattern is, so that no clock has a say in it.
+    // The non-backtracking engine matches in linear time, so no timeout is needed and the result stays deterministic.
     private static Regex? Compile(string pattern)
     {
         try
@@ -149,7 +151,7 @@ internal static class LocationConstraints
 
             if (outcome.Holds)
             {
-                // A node without the attribute that has the score is banned.
+                // A node that lacks the score-attribute is banned.
                 var score = IsClosed(resource, node) ? Scores.MinusInfinity
                     : scoreAttribute is null ? ScoreOf(rule.Score)
                     : Scores.Parse(AttributeOf(resource, node, scoreAttribute), Scores.MinusInfinity);
@@ -158,7 +160,7 @@ internal static class LocationConstraints
         }
     }
 
-    // A rule may hold on every node; but what a bundle makes is for the bundle alone.
+    // A rule may match every node, but a bundle's guest nodes are reserved for the bundle's own resources.
     private static bool IsClosed(PolicyResource resource, PolicyNode node) =>
         NodeAttributes.IsOfBundle(node) && !NodeAttributes.IsBundled(resource);
 
@@ -173,7 +175,7 @@ internal static class LocationConstraints
         Submatches = submatches,
     };
 
-    // What runs in a container may ask for scores of the container's host.
+    // With container-attribute-target=host, a resource in a container reads the attribute from the container's host.
     private static string? AttributeOf(PolicyResource resource, PolicyNode node, string name) =>
         NodeAttributes.Of(node, name, NodeAttributes.IsHostAsked(resource), isAssigned: false);
 
@@ -186,11 +188,11 @@ internal static class LocationConstraints
         Origin = origin,
         Code = id.StartsWith(MovePrefix, StringComparison.Ordinal) ? Cause.Move : Cause.Location,
 
-        // What shall be promoted must be started there first, so the lower roles stand for all of them.
+        // Started and Unpromoted apply to all roles, because an instance must pass through them before it is promoted.
         Role = ValueText.RoleOf(role) is var parsed && parsed is Role.Promoted or Role.Stopped ? parsed : Role.Unknown,
     };
 
-    // What Pacemaker's commands move with, and leave behind.
+    // Returns a note for constraints that Pacemaker's move and ban commands create and leave in the configuration.
     private static string LeftOf(string id) =>
         id.StartsWith("cli-ban-", StringComparison.Ordinal) ? ", which an earlier ban left behind"
         : id.StartsWith("cli-prefer-", StringComparison.Ordinal) ? ", which an earlier move left behind"

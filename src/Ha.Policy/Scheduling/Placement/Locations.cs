@@ -4,10 +4,11 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>Puts scores for nodes into the tables of a resource and of what it is made of.</summary>
+/// <summary>Applies location scores to the score tables of a resource and its children.</summary>
 internal static class Locations
 {
-    /// <summary>A score on one node that nobody wrote, to be applied with the constraints.</summary>
+    /// <summary>Adds an implicit location constraint for one node. It takes effect when the configured constraints are
+    /// applied.</summary>
     public static void Add(
         PolicyRun run, PolicyResource resource, PolicyNode node, int score, string id, string code, string text,
         Origin origin = default)
@@ -19,7 +20,7 @@ internal static class Locations
         run.Explain(resource, node, code, score, text, origin);
     }
 
-    /// <summary>A score that counts at once, for a resource and all parts of it.</summary>
+    /// <summary>Adds a score to a resource and all its children immediately.</summary>
     public static void ApplyNow(
         PolicyRun run, PolicyResource resource, PolicyNode node, int score, string code, string text,
         Origin origin = default)
@@ -28,7 +29,7 @@ internal static class Locations
         AddTo(resource, node, score);
     }
 
-    /// <summary>Bans every node, at once.</summary>
+    /// <summary>Bans a resource from all nodes immediately and records the reason.</summary>
     public static void BanEverywhere(
         PolicyRun run, PolicyResource resource, string code, string text, Origin origin = default)
     {
@@ -36,7 +37,8 @@ internal static class Locations
         BanEverywhere(run, resource);
     }
 
-    /// <summary>The same without a word: for what is explained elsewhere.</summary>
+    /// <summary>Bans a resource from all nodes without recording a reason, for callers that report it
+    /// themselves.</summary>
     public static void BanEverywhere(PolicyRun run, PolicyResource resource)
     {
         foreach (var node in run.Nodes)
@@ -63,7 +65,7 @@ internal static class Locations
         }
     }
 
-    /// <summary>Applies a constraint to a resource and to what it is made of.</summary>
+    /// <summary>Applies a location constraint to a resource and its children.</summary>
     public static void Apply(PolicyLocation location, PolicyResource resource)
     {
         switch (resource.Kind)
@@ -88,7 +90,8 @@ internal static class Locations
         }
     }
 
-    // Members follow the first one by colocation, so only that one gets the scores; the rest get the nodes.
+    // Only the first member gets the scores, because the others follow it by colocation. The others get the nodes with
+    // a score of 0.
     private static void ApplyToGroup(PolicyLocation location, PolicyResource group)
     {
         var isColocated = ValueText.Truth(group.Meta.GetValueOrDefault("collocated"), true);
@@ -116,7 +119,7 @@ internal static class Locations
             }
         }
 
-        // What is said of a role is said of what runs inside.
+        // A constraint for a specific role applies to the bundled resource.
         if (bundle.Child is { } child && location.Role is Role.Promoted or Role.Unpromoted)
         {
             Apply(location, child);

@@ -2,20 +2,22 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>Attributes of nodes, seen by a resource.</summary>
+/// <summary>Looks up node attributes on behalf of a resource, using the host's attributes for a guest node where
+/// required.</summary>
 internal static class NodeAttributes
 {
     public const string Name = "#uname";
 
-    /// <summary>True when the resource wants attributes of the host in place of those of the guest.</summary>
+    /// <summary>Returns true if the resource uses the host's attributes instead of the guest node's
+    /// (container-attribute-target=host).</summary>
     public static bool IsHostAsked(PolicyResource resource) =>
         resource.Meta.GetValueOrDefault("container-attribute-target") == "host";
 
-    /// <summary>An attribute of a node, or of the host of its container.</summary>
+    /// <summary>Returns an attribute of a node or of its container's host.</summary>
     /// <param name="node">The node.</param>
-    /// <param name="name">The attribute.</param>
-    /// <param name="ofHost">For a guest, take the host's.</param>
-    /// <param name="isAssigned">The host where the container will be, else the one where it is.</param>
+    /// <param name="name">The attribute's name.</param>
+    /// <param name="ofHost">True to use the host's attribute if the node is a guest node.</param>
+    /// <param name="isAssigned">True to use the container's assigned host; false to use its current host.</param>
     public static string? Of(PolicyNode node, string name, bool ofHost, bool isAssigned)
     {
         if (!ofHost || !node.IsGuest)
@@ -28,17 +30,18 @@ internal static class NodeAttributes
         return host?.Attribute(name);
     }
 
-    /// <summary>The attribute by which a colocation compares nodes. What runs in a bundle counts as being where its
-    /// container is.</summary>
+    /// <summary>Returns the attribute value that a colocation compares. A bundled resource counts as running on its
+    /// container's host.</summary>
     public static string? ForColocation(PolicyNode node, string name, PolicyResource resource) =>
         node.IsGuest && ((IsBundled(resource) && IsOfBundle(node)) || IsHostAsked(resource))
             ? Of(node, name, ofHost: true, isAssigned: true)
             : node.Attribute(name);
 
-    /// <summary>True for what a bundle brings: its containers and all that is with them.</summary>
+    /// <summary>Returns true if the resource is part of a bundle: a container, IP address, connection or bundled
+    /// resource.</summary>
     public static bool IsBundled(PolicyResource resource) =>
         resource.Parent is not null && resource.Top(includeBundle: true).Kind == ResourceKind.Bundle;
 
-    /// <summary>True for the node that a replica of a bundle makes.</summary>
+    /// <summary>Returns true if the node is the guest node of a bundle replica.</summary>
     public static bool IsOfBundle(PolicyNode node) => node.RemoteResource is { } remote && IsBundled(remote);
 }

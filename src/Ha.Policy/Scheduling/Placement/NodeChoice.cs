@@ -3,7 +3,7 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>Which of the allowed nodes is the best. Source: Pacemaker Explained, "Scores" and "Utilization and
+/// <summary>Chooses the best of a resource's allowed nodes. Source: Pacemaker Explained, "Scores" and "Utilization and
 /// Placement Strategy".</summary>
 internal static class NodeChoice
 {
@@ -30,8 +30,8 @@ internal static class NodeChoice
         {
             chosen = best;
 
-            // It stays where it is when that is as good. Instances of a globally unique clone were offered their own
-            // nodes before this.
+            // Keep the current node if its score equals the best. Instances of a globally unique clone were already
+            // offered their current node.
             if (resource.Parent is not { Clone.IsGloballyUnique: true } && table[best.Index] > 0
                 && Places.CanRun(best) && current is not null && table.Has(current.Index)
                 && Places.CanRun(current) && table[current.Index] == table[best.Index])
@@ -64,7 +64,7 @@ internal static class NodeChoice
         }
     }
 
-    /// <summary>The first node in the order of preference; null for a table without nodes.</summary>
+    /// <summary>Returns the most preferred node; null if the table is empty.</summary>
     public static PolicyNode? Best(PolicyRun run, NodeTable table, PolicyNode? current)
     {
         PolicyNode? best = null;
@@ -79,7 +79,7 @@ internal static class NodeChoice
         return best;
     }
 
-    /// <summary>The nodes of a table in the order of preference.</summary>
+    /// <summary>Returns the table's nodes in order of preference.</summary>
     public static List<PolicyNode> InOrder(PolicyRun run, NodeTable table, PolicyNode? current)
     {
         var nodes = new List<PolicyNode>(table.Count);
@@ -90,7 +90,7 @@ internal static class NodeChoice
                 continue;
             }
 
-            // Free capacity does not order nodes fully, so a sort that asks for that is out of the question.
+            // Use insertion sort: comparing free capacity is not a total order, which library sorts require.
             var at = nodes.Count;
             while (at > 0 && Compare(run, table, node, nodes[at - 1], current) < 0)
             {
@@ -112,7 +112,8 @@ internal static class NodeChoice
             return left > right ? -1 : 1;
         }
 
-        // To use as few nodes as can be, all others come second, whatever runs where.
+        // The "minimal" strategy ignores load and breaks ties by name, so that resources gather on as few nodes as
+        // possible.
         if (run.Options.Placement == "minimal")
         {
             return string.CompareOrdinal(one.Name, other.Name);

@@ -5,8 +5,8 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>What bears on a node before anything is placed: locks, locations, stickiness, fail counts, discovery.
-/// </summary>
+/// <summary>Applies the node scores that precede assignment: shutdown locks, location constraints, stickiness,
+/// migration thresholds and exclusive discovery.</summary>
 internal static class NodeCriteria
 {
     public static void Apply(PolicyRun run)
@@ -39,11 +39,11 @@ internal static class NodeCriteria
         }
     }
 
-    /// <summary>True when a resource failed so often on a node that it may not be tried there again.</summary>
-    /// <param name="run">The run.</param>
+    /// <summary>Returns true if a resource's fail count on a node has reached its migration-threshold.</summary>
+    /// <param name="run">The scheduler run.</param>
     /// <param name="resource">A primitive.</param>
     /// <param name="node">The node.</param>
-    /// <param name="banned">Who is banned: of an anonymous clone, the clone.</param>
+    /// <param name="banned">The resource to ban: the clone for an anonymous instance, otherwise the primitive.</param>
     public static bool IsThresholdReached(
         PolicyRun run, PolicyResource resource, PolicyNode node, out PolicyResource banned)
     {
@@ -79,7 +79,8 @@ internal static class NodeCriteria
             return;
         }
 
-        // The connection to a guest stays with its guest, which is locked, too.
+        // Fence devices and remote connections are never locked. A guest node's connection is, because it stays with
+        // its locked container.
         if (!resource.IsPrimitive || resource.IsFencingDevice || resource.RemoteNode is { IsGuest: false })
         {
             return;
@@ -87,7 +88,7 @@ internal static class NodeCriteria
 
         if (resource.LockNode is { } cancelled && resource.ActiveOn.Count > 0)
         {
-            // It was started all the same: that is left alone, and the history that held it is forgotten.
+            // The resource is active despite the lock, so cancel the lock and delete the history that recorded it.
             run.ExpiredLocks.Add((resource, cancelled));
             resource.LockNode = null;
             resource.LockTime = 0;
@@ -143,7 +144,7 @@ internal static class NodeCriteria
             return;
         }
 
-        // Where nodes must be allowed one by one, it does not stay where it is not allowed any more.
+        // In an opt-in cluster, stickiness must not keep a resource on a node where it is no longer allowed.
         var node = resource.ActiveOn[0];
         if (run.Options.IsSymmetric || resource.Allowed.Has(node.Index))
         {
@@ -165,7 +166,7 @@ internal static class NodeCriteria
             return;
         }
 
-        // What is going to be forgotten counts no more.
+        // Ignore a fail count that is about to be cleared.
         if (!IsToBeForgotten(run, resource, node) && IsThresholdReached(run, resource, node, out var banned))
         {
             var why = FailureTexts.Threshold(run, resource, node);

@@ -4,8 +4,8 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>What a node's health is worth to every resource. Source: Pacemaker Explained, "Tracking Node Health".
-/// </summary>
+/// <summary>Converts node health attributes into location scores for all resources. Source: Pacemaker Explained,
+/// "Tracking Node Health".</summary>
 internal static class NodeHealth
 {
     private const string Prefix = "#health";
@@ -40,13 +40,14 @@ internal static class NodeHealth
         }
     }
 
-    // Where nothing runs that is not told to, a base for every node would open the containers of bundles to all.
+    // Skip a bundle's guest nodes for other resources. Otherwise a health score such as node-health-base would allow
+    // every resource on them.
     private static bool IsClosed(PolicyResource resource, PolicyNode node) =>
         NodeAttributes.IsOfBundle(node) && !NodeAttributes.IsBundled(resource);
 
     private static int Of(PolicyRun run, PolicyNode node, string strategy)
     {
-        // The scores of colours can be set for two strategies, a base for one.
+        // Color scores are configurable for "progressive" and "custom". node-health-base applies only to "progressive".
         var hasScores = strategy is "progressive" or "custom";
         var sum = strategy == "progressive" ? run.Options.HealthBase : 0;
         foreach (var (name, value) in node.Attributes)
@@ -60,8 +61,8 @@ internal static class NodeHealth
         return sum;
     }
 
-    /// <summary>The colour of a node by its worst health attribute; null for a healthy one, and where nobody looks.
-    /// </summary>
+    /// <summary>Returns "RED" or "YELLOW" according to the node's worst health attribute; null if the node is healthy
+    /// or health is not tracked.</summary>
     public static string? ColourOf(PolicyRun run, PolicyNode node)
     {
         var strategy = run.Options.HealthStrategy.ToLowerInvariant();
@@ -82,7 +83,8 @@ internal static class NodeHealth
                 continue;
             }
 
-            // Numbers count as the colour whose score they reach; a yellow that is worth as much as green says nothing.
+            // A numeric value counts as the worst color whose score it does not exceed. It never counts as yellow if
+            // yellow and green have the same score.
             var score = Of(run, value, strategy, hasScores);
             if (ValueText.Same(value, "yellow"))
             {

@@ -2,8 +2,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>In which order resources are placed. The order of the run is by priority; where capacities count, what has
-/// the clearer wish comes first among those of one priority.</summary>
+/// <summary>Determines the order in which resources are assigned. The order is by priority. With a placement-strategy
+/// other than the default, ties go to the resource with the higher node scores.</summary>
 internal static class PlacementOrder
 {
     public static void Sort(PolicyRun run)

@@ -2,22 +2,22 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>Which node each resource gets.</summary>
+/// <summary>The scheduler stages that score nodes and assign resources to them.</summary>
 internal static class PlacementStages
 {
-    /// <summary>What bears on a node before anything is placed: locks, locations, stickiness, fail counts, discovery.
-    /// </summary>
+    /// <summary>Applies shutdown locks, location constraints, stickiness, migration thresholds and exclusive discovery
+    /// to the node scores.</summary>
     public static void ApplyCriteria(PolicyRun run) => NodeCriteria.Apply(run);
 
-    /// <summary>Places every resource, and decides who is promoted.</summary>
+    /// <summary>Assigns every resource to a node and chooses the instances to promote.</summary>
     public static void Assign(PolicyRun run)
     {
         InternalColocations.Add(run);
         PlacementOrder.Sort(run);
         var assigner = new Assigner(run);
 
-        // Connections of remote nodes come first: they say which of those nodes can be used. A connection that is on
-        // the way to another host is not called back.
+        // Assign remote connections first, because they determine which remote nodes are usable. A connection in a
+        // partial migration prefers its migration target.
         foreach (var resource in run.Resources)
         {
             if (resource.RemoteNode is not null)

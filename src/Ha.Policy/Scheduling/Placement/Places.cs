@@ -2,16 +2,16 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>Where resources are, and whether nodes can take them.</summary>
+/// <summary>Queries about where resources are active and which nodes can run them.</summary>
 internal static class Places
 {
-    /// <summary>The node can run something now.</summary>
+    /// <summary>Returns true if the node is available to run resources.</summary>
     public static bool CanRun(PolicyNode node) => node.IsAvailable;
 
-    /// <summary>The node can run something, and no score forbids it.</summary>
+    /// <summary>Returns true if the node is available and its score is not negative.</summary>
     public static bool CanRun(NodeTable table, PolicyNode node) => node.IsAvailable && table[node.Index] >= 0;
 
-    /// <summary>Some node of the table can be used.</summary>
+    /// <summary>Returns true if the table has an available node whose score is not negative.</summary>
     public static bool AnyAvailable(PolicyRun run, NodeTable table)
     {
         foreach (var node in run.Nodes)
@@ -25,8 +25,8 @@ internal static class Places
         return false;
     }
 
-    /// <summary>The node of which a resource counts as being there: the source of a half-done migration; else the first
-    /// that is healthy, for what can be recovered without fencing; else the first.</summary>
+    /// <summary>Returns the node that counts as the resource's current one: the source of a partial migration, else the
+    /// first online and clean node if the resource does not require fencing, else the first active node.</summary>
     public static PolicyNode? Current(PolicyResource resource)
     {
         if (resource.ActiveOn.Count == 0)
@@ -66,7 +66,7 @@ internal static class Places
         return null;
     }
 
-    /// <summary>It, or a part of it, is active somewhere.</summary>
+    /// <summary>Returns true if the resource or any descendant is active.</summary>
     public static bool IsActive(PolicyResource resource)
     {
         if (resource.ActiveOn.Count > 0)
@@ -85,7 +85,7 @@ internal static class Places
         return false;
     }
 
-    /// <summary>On how many nodes it, or a part of it, is active.</summary>
+    /// <summary>Returns the number of nodes where the resource or any descendant is active.</summary>
     public static int ActiveCount(PolicyResource resource)
     {
         if (resource.Children.Count == 0)
@@ -107,7 +107,7 @@ internal static class Places
         }
     }
 
-    /// <summary>All of it is blocked.</summary>
+    /// <summary>Returns true if the resource or any descendant is blocked.</summary>
     public static bool IsBlocked(PolicyResource resource)
     {
         if (resource.IsBlocked)
@@ -126,7 +126,7 @@ internal static class Places
         return false;
     }
 
-    /// <summary>It, or a part of it, failed.</summary>
+    /// <summary>Returns true if the resource or any descendant has failed.</summary>
     public static bool HasFailed(PolicyResource resource)
     {
         if (resource.HasFailed)
@@ -145,6 +145,6 @@ internal static class Places
         return false;
     }
 
-    /// <summary>The table in which instances on nodes are counted: that of the collection.</summary>
+    /// <summary>Returns the parent's score table, which also counts the instances on each node.</summary>
     public static NodeTable TopTable(PolicyResource instance) => (instance.Parent ?? instance).Allowed;
 }

@@ -3,7 +3,7 @@ using Ha.Policy.Scheduling.Ordering;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>Which instances of a promotable clone are promoted, once all of them have their nodes.</summary>
+/// <summary>Chooses the instances of a promotable clone to promote, after all instances have been assigned.</summary>
 internal static class Promotion
 {
     public static void Decide(PolicyRun run, PolicyResource clone)
@@ -31,7 +31,8 @@ internal static class Promotion
         clone.Clone!.PromotedCount = count;
     }
 
-    // Promotion score, locations and colocations of the promoted role.
+    // Computes an instance's promotion priority from its promotion score and the location and colocation constraints
+    // for the promoted role.
     private static void Weigh(PolicyRun run, PolicyResource clone, PolicyResource instance)
     {
         if (Roles.Of(instance, isCurrent: true) == Role.Started)
@@ -48,7 +49,8 @@ internal static class Promotion
         switch (next)
         {
             case Role.Started or Role.Unknown:
-                // Without a score, something else must speak for the promotion: a location will do.
+                // Without a promotion score the priority is -1, so the instance is promoted only if a constraint raises
+                // it.
                 instance.Priority = PromotionScores.Of(run, instance, chosen) ?? -1;
                 break;
             case Role.Unpromoted or Role.Stopped:
@@ -99,8 +101,8 @@ internal static class Promotion
         }
     }
 
-    // The clone's own table becomes that of the promoted role: with what the instances are worth, and what is colocated
-    // with that role.
+    // Sorts the instances by promotion priority. The clone's score table is reused for the promoted role: it receives
+    // the instances' priorities and the scores of that role's colocations.
     private static void Sort(PolicyRun run, PolicyResource clone)
     {
         if (clone.Clone!.IsPromotionSorted)
@@ -208,7 +210,7 @@ internal static class Promotion
         count++;
     }
 
-    // Where an instance can be promoted; null for nowhere.
+    // Returns the instance's node if the instance can be promoted there; otherwise null.
     private static PolicyNode? NodeFor(PolicyResource clone, PolicyResource resource)
     {
         foreach (var child in resource.Children)

@@ -2,13 +2,13 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>Promotion scores that agents keep as node attributes. Source: Pacemaker Administration, "Clone resource
-/// agents".</summary>
+/// <summary>Reads the promotion scores that agents store as node attributes. Source: Pacemaker Administration, "Clone
+/// resource agents".</summary>
 internal static class PromotionScores
 {
     private const string Prefix = "master-";
 
-    /// <summary>Makes nodes with a promotion score worth more to the instances of a clone.</summary>
+    /// <summary>Adds each node's positive promotion score to the node scores of a clone's instances.</summary>
     public static void Add(PolicyRun run, PolicyResource clone)
     {
         if (clone.Clone!.HasPromotionScores)
@@ -38,8 +38,8 @@ internal static class PromotionScores
         }
     }
 
-    // In a running cluster a new program knows no scores yet. What it found promoted stays so until its agent has had
-    // the time to speak: a restart of the program moves nothing.
+    // A newly started daemon has no promotion scores yet. An instance that it found promoted stays promoted until the
+    // agent has had time to set its score, so a daemon restart causes no failover.
     private static bool IsBeingTold(PolicyRun run, PolicyResource instance, PolicyNode node)
     {
         if (!run.IsLive || instance.Role != Role.Promoted || !instance.ActiveOn.Contains(node)
@@ -54,8 +54,8 @@ internal static class PromotionScores
         return run.Now < end;
     }
 
-    /// <summary>The promotion score of an instance on a node, of a group the sum over its members; null where there is
-    /// none.</summary>
+    /// <summary>Returns an instance's promotion score on a node (for a group, the sum over its members); null if there
+    /// is none.</summary>
     public static int? Of(PolicyRun run, PolicyResource instance, PolicyNode node)
     {
         if (instance.Children.Count > 0)
@@ -90,8 +90,8 @@ internal static class PromotionScores
             : null;
     }
 
-    // An anonymous instance stands for its clone on the node where it is, or where the clone was looked for; before
-    // anything was looked for, scores count everywhere.
+    // For an anonymous clone, a node's score applies to the instance active there or, if none is, to any instance once
+    // the clone has been probed there. Before any probe, scores apply on all nodes.
     private static bool Applies(PolicyRun run, PolicyResource instance, PolicyNode node)
     {
         if (!instance.Allowed.Has(node.Index) || instance.Allowed[node.Index] < 0)

@@ -2,11 +2,11 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>Scores as lines of text, in the form of Pacemaker's crm_simulate: its functions' names stand in front.
-/// </summary>
+/// <summary>Formats scores as text lines in the format of Pacemaker's <c>crm_simulate</c>, which prefixes each line
+/// with a Pacemaker function name.</summary>
 internal static class ScoreLines
 {
-    /// <summary>The scores of a resource and of all parts of it.</summary>
+    /// <summary>Records the node scores of a resource and all its descendants.</summary>
     public static void Show(PolicyRun run, PolicyResource resource, string prefix)
     {
         if (run.ScoreLines is not { } lines || resource.IsRemoved)
@@ -29,7 +29,7 @@ internal static class ScoreLines
         }
     }
 
-    /// <summary>How much an instance is wanted as a promoted one.</summary>
+    /// <summary>Records an instance's promotion score.</summary>
     public static void ShowPromotion(PolicyRun run, PolicyResource instance, PolicyNode? node)
     {
         var score = Scores.Text(instance.PromotionPriority);

@@ -5,8 +5,8 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>Resources that may run only where a ticket is. Source: Pacemaker Explained, "Multi-Site Clusters and
-/// Tickets".</summary>
+/// <summary>Applies ticket constraints, which let a resource run only where a ticket is granted. Source: Pacemaker
+/// Explained, "Multi-Site Clusters and Tickets".</summary>
 internal static class TicketConstraints
 {
     public static void Unpack(PolicyRun run, TicketConstraint constraint)
@@ -38,7 +38,7 @@ internal static class TicketConstraints
         }
     }
 
-    /// <summary>True when the ticket is here and not held back.</summary>
+    /// <summary>Returns true if the ticket is granted and not in standby.</summary>
     public static bool IsUsable(PolicyTicket ticket) => ticket.State is { IsGranted: true, IsStandby: false };
 
     private static Ticket? StateOf(PolicyRun run, string name)
@@ -96,7 +96,8 @@ internal static class TicketConstraints
             return;
         }
 
-        // A promoted role alone is not worth a stop: its promotion is taken back later on.
+        // A ticket for the promoted role does not stop the resource unless loss-policy is stop. The promotion is
+        // prevented later instead.
         var stops = ticket.Role != Role.Promoted || ticket.LossPolicy == "stop";
         if (ticket.State is { IsGranted: true })
         {

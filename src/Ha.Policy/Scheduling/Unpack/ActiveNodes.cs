@@ -3,10 +3,11 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>Where resources are active, and what follows from that.</summary>
+/// <summary>Records the nodes where resources are active, and applies the consequences, such as multiple-active
+/// handling.</summary>
 internal static class ActiveNodes
 {
-    /// <summary>A resource is active on one more node; so is what it is part of.</summary>
+    /// <summary>Records that a resource, and therefore its parents, is active on a node.</summary>
     public static void Add(PolicyRun run, PolicyResource resource, PolicyNode node, bool hasFailed)
     {
         if (resource.ActiveOn.Contains(node))
@@ -28,7 +29,7 @@ internal static class ActiveNodes
 
         if (!resource.IsManaged)
         {
-            // Left alone, it stays where it is.
+            // An unmanaged resource stays on its current node.
             Bans.AddScore(run, resource, node, Scores.Infinity);
             run.Explain(resource, node, Cause.Unmanaged, Scores.Infinity, "it is left alone where it is", default);
             var counts = node.IsOnline || node.IsUnclean;
@@ -55,7 +56,7 @@ internal static class ActiveNodes
         }
     }
 
-    // Nodes on which it counts as active: with fencing all, else those that are known to be well.
+    // Counts the nodes where the resource is active. Unless it requires fencing, only online and clean nodes count.
     private static int CountActive(PolicyResource resource)
     {
         var count = 0;
@@ -106,7 +107,7 @@ internal static class ActiveNodes
         resource.IsBlocked = true;
     }
 
-    // A node is as important as what runs well on it; a promoted instance counts one more.
+    // A node's priority is the sum of the priorities of its healthy resources. A promoted instance adds 1.
     private static void AddPriority(PolicyResource resource, PolicyNode node, bool hasFailed)
     {
         if (resource.Priority == 0 || hasFailed)

@@ -3,16 +3,16 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>Scores that history gives to nodes.</summary>
+/// <summary>Applies the bans and scores that follow from the operation history.</summary>
 internal static class Bans
 {
-    /// <summary>A resource, with all that is in it, may not use a node.</summary>
-    /// <param name="run">The run.</param>
+    /// <summary>Bans a resource and its descendants from a node.</summary>
+    /// <param name="run">The scheduler run.</param>
     /// <param name="resource">The resource.</param>
-    /// <param name="node">The node; null for all.</param>
-    /// <param name="code">Cause code.</param>
-    /// <param name="text">In words.</param>
-    /// <param name="origin">What in the history says it.</param>
+    /// <param name="node">The node; null for all nodes.</param>
+    /// <param name="code">A <see cref="Cause"/> code.</param>
+    /// <param name="text">A human-readable explanation.</param>
+    /// <param name="origin">The history entry that causes the ban.</param>
     public static void Add(
         PolicyRun run, PolicyResource resource, PolicyNode? node, string code, string text, Origin origin)
     {
@@ -28,13 +28,13 @@ internal static class Bans
         }
     }
 
-    /// <summary>A resource may run nowhere. What is in it is kept off when it is placed, not before: until then it
-    /// knows no more nodes than it did.</summary>
-    /// <param name="run">The run.</param>
+    /// <summary>Bans a resource from all nodes. Its descendants are banned only during assignment, so no nodes are
+    /// added to their score tables here.</summary>
+    /// <param name="run">The scheduler run.</param>
     /// <param name="resource">The resource.</param>
-    /// <param name="code">Cause code.</param>
-    /// <param name="text">In words.</param>
-    /// <param name="origin">What in the history says it.</param>
+    /// <param name="code">A <see cref="Cause"/> code.</param>
+    /// <param name="text">A human-readable explanation.</param>
+    /// <param name="origin">The history entry that causes the ban.</param>
     public static void AddEverywhere(PolicyRun run, PolicyResource resource, string code, string text, Origin origin)
     {
         foreach (var node in run.Nodes)

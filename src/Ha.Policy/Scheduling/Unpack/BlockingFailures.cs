@@ -3,7 +3,7 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>Failures of operations that block the resource (on-fail=block): those never expire.</summary>
+/// <summary>Detects failures of operations with on-fail=block, which never expire.</summary>
 internal static class BlockingFailures
 {
     public static bool Has(PolicyResource resource, PolicyNode node, HistoryEntry? entry)

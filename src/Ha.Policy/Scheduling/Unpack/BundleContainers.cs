@@ -5,15 +5,16 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>The container and the address of a bundle's replica, as resources with the parameters that their agents
-/// take. Recorded digests rest on each character of these.</summary>
+/// <summary>Generates the container and IP address resources for a bundle replica. The parameters must not change by a
+/// single character, because recorded digests depend on them.</summary>
 internal static class BundleContainers
 {
     private const string KeyFile = "/etc/pacemaker/authkey";
     private const string LogFolder = "/var/log/pacemaker/bundles";
     private const string RemoteProgram = "/usr/sbin/pacemaker-remoted";
 
-    /// <summary>Options that tell every container the names and addresses of all.</summary>
+    /// <summary>Returns the <c>--add-host</c> options that give each container the names and addresses of all
+    /// replicas.</summary>
     public static string HostEntries(Bundle bundle, string[] addresses)
     {
         var text = new StringBuilder();
@@ -33,7 +34,7 @@ internal static class BundleContainers
         return text.ToString();
     }
 
-    /// <summary>The container of a replica.</summary>
+    /// <summary>Returns the container resource for a replica.</summary>
     public static Primitive Container(Bundle bundle, BundleReplica replica, string hosts)
     {
         var id = string.Create(CultureInfo.InvariantCulture, $"{bundle.Id}-{bundle.Technology}-{replica.Number}");
@@ -58,7 +59,7 @@ internal static class BundleContainers
         return PartOf(bundle, id, new AgentName("ocf", "heartbeat", bundle.Technology), parameters);
     }
 
-    /// <summary>The address of a replica.</summary>
+    /// <summary>Returns the IP address resource for a replica.</summary>
     public static Primitive Address(Bundle bundle, BundleReplica replica)
     {
         var network = bundle.Network ?? default;
@@ -128,7 +129,7 @@ internal static class BundleContainers
             text.Append(' ').Append(options);
         }
 
-        // The blank is there without hosts, too: digests rest on it.
+        // Append the space even if there are no hosts, because recorded digests depend on it.
         text.Append(' ').Append(hosts);
         return (text.ToString(), folders.ToString());
     }

@@ -7,22 +7,23 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>Bundles and what they consist of: for each replica a container, perhaps an address and the connection to
-/// the node inside; and the clone of the primitive inside. Source: Pacemaker Explained, "Bundles".</summary>
+/// <summary>Expands a bundle into its parts: a container for each replica, optionally with an IP address and a remote
+/// connection, and a clone of the bundled primitive. Source: Pacemaker Explained, "Bundles".</summary>
 internal static class BundleReading
 {
-    /// <summary>Where programs inside of containers listen, unless control-port says otherwise.</summary>
+    /// <summary>The port on which Pacemaker Remote listens inside a container, unless control-port is set.</summary>
     public const string DefaultPort = "3121";
 
     private const int NodeScore = 500;
 
-    /// <summary>Names of the nodes that a bundle makes, one for each replica; none for other resources.</summary>
+    /// <summary>Returns the names of a bundle's guest nodes, one per replica; empty for other resources.</summary>
     public static IEnumerable<string> NodeNamesOf(Resource resource) =>
         resource is Bundle { Child: not null } bundle && HasNetwork(bundle)
             ? Enumerable.Range(0, ReplicaCountOf(bundle)).Select(number => NameOf(bundle, number))
             : [];
 
-    /// <returns>False for a bundle that makes no sense.</returns>
+    /// <summary>Creates a bundle's replicas and their parts.</summary>
+    /// <returns>False if the bundle's configuration is invalid.</returns>
     public static bool Read(PolicyRun run, ResourceReading reading, PolicyResource resource, Bundle bundle)
     {
         if (bundle.Child is not null && !HasNetwork(bundle))
@@ -39,7 +40,7 @@ internal static class BundleReading
             ReplicaCount = ReplicaCountOf(bundle),
             PromotedMax = PromotedMaxOf(bundle),
 
-            // One port of a host serves one replica.
+            // Without their own IP addresses, replicas would share the host's control port, so only one fits on a host.
             ReplicasPerHost = hasAddresses || bundle.Child is null ? perHost : 1,
         };
         resource.Bundle = settings;
@@ -74,7 +75,8 @@ internal static class BundleReading
         return true;
     }
 
-    /// <summary>Addresses of the replicas, counted up from the first; empty where the bundle has none.</summary>
+    /// <summary>Returns the replicas' IP addresses, counting up from ip-range-start. They are empty strings if that is
+    /// not set.</summary>
     public static string[] AddressesOf(Bundle bundle, int count)
     {
         var addresses = new string[count];
@@ -119,7 +121,7 @@ internal static class BundleReading
 
     private static int ReplicaCountOf(Bundle bundle)
     {
-        // More than any host can carry is a slip of the pen.
+        // A higher count is assumed to be a typo.
         const int Most = 300;
         var promoted = PromotedMaxOf(bundle);
         var count = ValueText.Number(bundle.Container.GetValueOrDefault("replicas"), promoted > 0 ? promoted : 1);
@@ -129,7 +131,8 @@ internal static class BundleReading
     private static string NameOf(Bundle bundle, int number) =>
         string.Create(CultureInfo.InvariantCulture, $"{bundle.Id}-{number}");
 
-    // The name tells promotable ones apart as it always did: history knows it.
+    // Creates the clone of the bundled primitive. A promotable one keeps the legacy suffix "-master", because existing
+    // history uses that ID.
     private static bool ReadInner(ResourceReading reading, PolicyResource resource, Bundle bundle, Primitive inner)
     {
         var settings = resource.Bundle!;
@@ -173,7 +176,7 @@ internal static class BundleReading
             return replica.Container is not null;
         }
 
-        // What the program inside needs, the container takes from its host.
+        // The bundled resource's utilization is charged to the host through its container.
         container.Utilization = child.Utilization;
         child.Utilization = null;
         var name = NameOf(bundle, replica.Number);

@@ -3,16 +3,17 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>Settings of clones. Source: Pacemaker Explained, "Clone options".</summary>
+/// <summary>Reads the settings of clones. Source: Pacemaker Explained, "Clone options".</summary>
 internal static class CloneReading
 {
-    // Instances of one clone: more than any cluster has nodes for is a slip of the pen.
+    // Caps clone-max, unless the cluster has more nodes. A higher value is assumed to be a typo.
     private const int Most = 300;
 
-    /// <param name="run">The run.</param>
-    /// <param name="clone">The clone, with its meta attributes.</param>
-    /// <param name="source">What is written.</param>
-    /// <param name="nodeCount">Default of clone-max.</param>
+    /// <summary>Reads a clone's settings from its meta attributes.</summary>
+    /// <param name="run">The scheduler run.</param>
+    /// <param name="clone">The clone, with its meta attributes already read.</param>
+    /// <param name="source">The configured clone.</param>
+    /// <param name="nodeCount">The default for clone-max.</param>
     public static void ReadSettings(PolicyRun run, PolicyResource clone, Clone source, int nodeCount)
     {
         var meta = clone.Meta;
@@ -33,7 +34,8 @@ internal static class CloneReading
         settings.IsOrdered = ValueText.Truth(meta.GetValueOrDefault("ordered"), false);
         settings.IsInterleaved = ValueText.Truth(meta.GetValueOrDefault("interleave"), false);
 
-        // Several instances on a node must be told apart; where somebody says they are not, one must do.
+        // Several instances on one node must be globally unique. If globally-unique is explicitly false, only one
+        // instance per node is allowed.
         settings.IsGloballyUnique = meta.TryGetValue("globally-unique", out var unique)
             ? ValueText.Truth(unique, false)
             : settings.NodeMax > 1;
@@ -45,7 +47,7 @@ internal static class CloneReading
 
         meta["globally-unique"] = settings.IsGloballyUnique ? "true" : "false";
 
-        // Instances are a little sticky, so that they are not shuffled for nothing.
+        // A default stickiness of 1 keeps instances from moving between nodes without reason.
         meta.TryAdd("resource-stickiness", "1");
     }
 

@@ -5,29 +5,33 @@ using Ha.Policy.Scheduling.Placement;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>How often a resource failed on a node. Source: Pacemaker Explained, "Handling resource failure".</summary>
+/// <summary>Reads the fail counts of resources from node attributes. Source: Pacemaker Explained, "Handling resource
+/// failure".</summary>
 internal static class FailCounts
 {
     private const string CountPrefix = "fail-count-";
     private const string TimePrefix = "last-failure-";
 
-    /// <summary>The sum over its operations (over all instances of an anonymous clone), and when it failed last.
-    /// </summary>
-    /// <param name="run">The run.</param>
+    /// <summary>Returns a resource's fail count on a node and the time of its last failure. The count is summed over
+    /// all operations and, for an anonymous clone, all instances.</summary>
+    /// <param name="run">The scheduler run.</param>
     /// <param name="resource">A primitive.</param>
     /// <param name="node">The node.</param>
-    /// <param name="isEffective">Count expired failures as none.</param>
-    /// <param name="withLaunched">Add what lives in this container.</param>
+    /// <param name="isEffective">True to return zero if the failures have expired.</param>
+    /// <param name="withLaunched">True to add the fail counts of the resources inside this container.</param>
     public static (int Count, long LastFailure) Of(
         PolicyRun run, PolicyResource resource, PolicyNode node, bool isEffective, bool withLaunched) =>
         Of(run, resource, node, isEffective, withLaunched, null);
 
-    /// <param name="run">The run.</param>
+    /// <summary>Returns a resource's fail count on a node and the time of its last failure, in the context of one
+    /// history entry.</summary>
+    /// <param name="run">The scheduler run.</param>
     /// <param name="resource">A primitive.</param>
     /// <param name="node">The node.</param>
-    /// <param name="isEffective">Count expired failures as none.</param>
-    /// <param name="withLaunched">Add what lives in this container.</param>
-    /// <param name="entry">The operation that it is about: where a failure of it blocks, failures never expire.</param>
+    /// <param name="isEffective">True to return zero if the failures have expired.</param>
+    /// <param name="withLaunched">True to add the fail counts of the resources inside this container.</param>
+    /// <param name="entry">The entry being evaluated. If it is a failure with on-fail=block, the resource's failures
+    /// never expire.</param>
     public static (int Count, long LastFailure) Of(
         PolicyRun run, PolicyResource resource, PolicyNode node, bool isEffective, bool withLaunched,
         HistoryEntry? entry)
@@ -45,7 +49,7 @@ internal static class FailCounts
             count = 0;
         }
 
-        // A bundle's container does not pay for what fails in it.
+        // Failures inside a bundle do not count against its container.
         if (withLaunched && !NodeAttributes.IsBundled(resource))
         {
             foreach (var launched in resource.Launched)
@@ -82,7 +86,7 @@ internal static class FailCounts
         return (sum, latest);
     }
 
-    // By the id without an instance's number.
+    // Parses a node's failure attributes, keyed by resource ID without the instance number.
     private static Dictionary<string, List<(string Instance, int Count, long Last)>> TableOf(
         PolicyRun run, PolicyNode node)
     {
@@ -117,7 +121,7 @@ internal static class FailCounts
         return table;
     }
 
-    /// <summary>An id without ":3" behind it.</summary>
+    /// <summary>Removes an instance suffix such as ":3" from an ID.</summary>
     public static string WithoutNumber(string id)
     {
         var end = id.Length;

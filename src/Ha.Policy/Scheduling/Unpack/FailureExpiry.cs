@@ -4,13 +4,14 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>Failures that are old enough to be forgotten (failure-timeout). Source: Pacemaker Explained, "Handling
-/// resource failure".</summary>
+/// <summary>Expires failures that are older than failure-timeout. Source: Pacemaker Explained, "Handling resource
+/// failure".</summary>
 internal static class FailureExpiry
 {
     private const string OtherParameters = "resource parameters have changed";
 
-    /// <returns>True when an operation's failure counts no more.</returns>
+    /// <summary>Checks a history entry for expiry, and schedules clearing of the fail count if needed.</summary>
+    /// <returns>True if the entry has expired.</returns>
     public static bool Check(HistoryWalk walk, HistoryEntry entry)
     {
         var (run, resource, node) = (walk.Run, walk.Resource, walk.Node);
@@ -27,7 +28,8 @@ internal static class FailureExpiry
             isExpired = run.Now >= entry.LastChange + resource.FailureTimeout && !IsKept(run, resource, entry);
             (unexpired, var last) = FailCounts.Of(run, resource, node, isEffective: true, withLaunched: false, entry);
 
-            // A count is over in the second after its time-out; who plans only when asked to must be asked then.
+            // A fail count expires one second after its timeout. A running cluster replans only on request, so request
+            // it for that second.
             var end = last + resource.FailureTimeout + (run.IsLive ? 1 : 0);
             if (unexpired > 0 && end > run.Now)
             {
@@ -45,7 +47,8 @@ internal static class FailureExpiry
         {
             if (FailCounts.Of(run, resource, node, isEffective: false, withLaunched: false, entry).Count > 0)
             {
-                // All failures of a resource on a node are over together, or none is.
+                // All failures of a resource on a node expire together, so none expires while the fail count is in
+                // effect.
                 isExpired = unexpired == 0;
                 reason = isExpired ? "it expired" : null;
             }
@@ -55,7 +58,7 @@ internal static class FailureExpiry
             }
         }
 
-        // What failed with other parameters may be tried again.
+        // Retry a resource whose parameters have changed since it failed.
         if (!isExpired && isLastFailure && entry.Digest is not null
             && (entry.Operation is Tasks.Start or Tasks.Monitor))
         {
@@ -74,14 +77,14 @@ internal static class FailureExpiry
             AddClearing(run, resource, node, reason);
         }
 
-        // These say how it is, whenever that was.
+        // Probe results that report the resource's state never expire.
         return isExpired
             && !(entry.Operation == Tasks.Monitor && entry.Interval == TimeSpan.Zero
                 && entry.ExitCode is 0 or 7 or 8 or 190 or 191);
     }
 
-    /// <summary>Judges what failed with parameters that depend on places, once everything has its place. What it banned
-    /// stays banned in this plan.</summary>
+    /// <summary>After assignment, checks the failures whose parameters depend on placement. Bans from those failures
+    /// remain in effect for this plan.</summary>
     public static void CheckDeferred(PolicyRun run)
     {
         foreach (var (resource, node, entry) in run.DeferredFailures)
@@ -114,7 +117,7 @@ internal static class FailureExpiry
             node is { IsGuest: true, NeedsRemoteReset: false }));
     }
 
-    // A connection that comes back by itself: its failure stays until the remote node was fenced.
+    // With reconnect_interval, a connection's monitor failure does not expire until the remote node has been fenced.
     private static bool IsKept(PolicyRun run, PolicyResource resource, HistoryEntry entry) =>
         resource.RemoteReconnectMs > 0 && run.Options.IsFencingEnabled && entry.Operation == Tasks.Monitor
         && entry.Interval > TimeSpan.Zero && resource.RemoteNode is { WasRemoteFenced: false };

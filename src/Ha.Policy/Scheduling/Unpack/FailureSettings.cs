@@ -4,11 +4,12 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>What a failure of an operation leads to (on-fail). Source: Pacemaker Explained, "Operation properties".
-/// </summary>
+/// <summary>Determines the on-fail response to a failure in the operation history. Source: Pacemaker Explained,
+/// "Operation properties".</summary>
 internal static class FailureSettings
 {
-    /// <summary>How bad a response is: of several failures the worst one counts.</summary>
+    /// <summary>Returns the severity of a response. If there are several failures, the most severe response is
+    /// used.</summary>
     public static int Severity(FailureResponse response) => response switch
     {
         FailureResponse.Ignore => 0,
@@ -23,7 +24,7 @@ internal static class FailureSettings
         _ => 9,
     };
 
-    /// <summary>The definition of an operation; null where nobody wrote one.</summary>
+    /// <summary>Returns the configured definition of an operation; null if there is none.</summary>
     public static OperationDefinition? DefinitionOf(PolicyResource resource, string task, TimeSpan interval)
     {
         if (resource.Primitive is not { } primitive)
@@ -44,7 +45,8 @@ internal static class FailureSettings
             : null;
     }
 
-    /// <summary>A setting of an operation: of its element, of its meta attributes, or a default.</summary>
+    /// <summary>Returns an operation's setting from its own attributes, its meta attributes or the operation defaults,
+    /// in that order.</summary>
     public static string? Setting(
         PolicyRun run, PolicyResource resource, string task, TimeSpan interval, OperationDefinition? definition,
         string name)
@@ -71,7 +73,7 @@ internal static class FailureSettings
         return defaults.IsEmpty ? null : AttributeSets.Unpack(defaults, input, out _).GetValueOrDefault(name).Value;
     }
 
-    /// <summary>What the failure of an operation leads to.</summary>
+    /// <summary>Returns the response to a failure of an operation.</summary>
     public static FailureResponse Of(PolicyRun run, PolicyResource resource, string task, TimeSpan interval)
     {
         var definition = DefinitionOf(resource, task, interval);
@@ -79,7 +81,8 @@ internal static class FailureSettings
         var value = Checked(run, resource, task, interval, definition, written);
         var isProbe = task == Tasks.Monitor && interval == TimeSpan.Zero;
 
-        // A dropped connection to a remote node must lead to fencing; probes and starts drop none.
+        // A failed remote connection requires fencing. A failed probe or start does not, because no connection was
+        // lost.
         if ((value is null || !resource.IsManaged) && resource.RemoteNode is { IsGuest: false }
             && !isProbe && task != Tasks.Start)
         {
@@ -101,7 +104,8 @@ internal static class FailureSettings
             : FailureResponse.Block;
     }
 
-    // Null for the default: where nothing is written, or what makes no sense for this operation.
+    // Returns the configured response; null to use the default if none is set or the value is invalid for this
+    // operation.
     private static FailureResponse? Checked(
         PolicyRun run, PolicyResource resource, string task, TimeSpan interval, OperationDefinition? definition,
         string? written)
@@ -118,13 +122,13 @@ internal static class FailureSettings
             return task == Tasks.Monitor && interval > TimeSpan.Zero && role == Role.Promoted ? response : null;
         }
 
-        // What cannot be stopped is not helped by a node that takes nothing more.
+        // on-fail=standby and on-fail=stop cannot recover from a failed stop.
         return task == Tasks.Stop && (response == FailureResponse.Standby || ValueText.Same(written, "stop"))
             ? null
             : response;
     }
 
-    // A failed demotion leaves what a failed monitor of the promoted role leaves.
+    // A failed demote uses the on-fail of the monitor for the promoted role.
     private static FailureResponse? OfPromotedMonitor(PolicyRun run, PolicyResource resource)
     {
         foreach (var operation in resource.Primitive?.Operations ?? [])

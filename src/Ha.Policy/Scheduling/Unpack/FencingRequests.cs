@@ -3,19 +3,21 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>What becomes of a node whose state cannot be trusted. Source: Pacemaker Explained, "Fencing".</summary>
+/// <summary>Marks nodes whose state cannot be trusted for fencing. Source: Pacemaker Explained, "Fencing".</summary>
 internal static class FencingRequests
 {
-    /// <param name="run">The run.</param>
+    /// <summary>Requests fencing of a node.</summary>
+    /// <param name="run">The scheduler run.</param>
     /// <param name="node">The node.</param>
-    /// <param name="reason">Why, as the summary shows it.</param>
-    /// <param name="isDelayed">The fencing may wait for priority-fencing-delay.</param>
+    /// <param name="reason">The reason shown in the transition summary.</param>
+    /// <param name="isDelayed">True if priority-fencing-delay applies.</param>
     public static void Add(PolicyRun run, PolicyNode node, string reason, bool isDelayed)
     {
         var connection = node.RemoteResource;
         if (node.IsGuest)
         {
-            // A guest is made harmless by stopping its container. It stays clean: when that is done, it can be used.
+            // A guest node is fenced by recovering its container. It is not marked unclean, so it can be used once that
+            // is done.
             var launcher = connection!.Launcher!;
             if (!launcher.HasFailed && launcher.IsManaged)
             {
@@ -46,23 +48,23 @@ internal static class FencingRequests
         node.FencingReason ??= reason;
         node.IsFencingDelayed |= isDelayed && !node.IsRemoteKind;
 
-        // Whether it comes about is decided later; its place among the actions is that of the request.
+        // Create the action now to fix its position in the action list. Whether it is required is decided later.
         FenceActions.Get(run, node, null, isOptional: true, reason);
     }
 
-    /// <summary>It failed, and must be stopped before anything else.</summary>
+    /// <summary>Marks a resource as failed, so that it is stopped before any other action.</summary>
     public static void Fail(PolicyResource resource)
     {
         resource.HasFailed = true;
         resource.IsStoppedIfFailed = true;
     }
 
-    // The container left the configuration, its guest's connection is still there.
+    // True if the container was removed from the configuration but its guest's connection still exists.
     private static bool IsGuestWithoutContainer(PolicyNode node) =>
         node.IsRemoteKind && node.RemoteResource is { IsRemoved: true, Launcher: null, IsRemovedLaunched: true };
 
-    /// <summary>Whether a node that cannot stop something is lost for good. Where nobody fences, a remote node is
-    /// waited for: its connection may come back elsewhere, and what is there stops then.</summary>
+    /// <summary>Returns true if an unrunnable stop makes the node unclean. With fencing disabled, the cluster waits for
+    /// a remote node instead, because its connection may recover on another host and the stop can then run.</summary>
     public static bool IsLostWithoutStop(PolicyRun run, PolicyNode node) =>
         run.Options.IsFencingEnabled || node.RemoteResource is null;
 }

@@ -3,20 +3,21 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>A guest node's connection, which a meta attribute of its container asks for.</summary>
-/// <param name="Name">Name of the guest node and of its connection.</param>
-/// <param name="Connection">The connection as a resource of its own.</param>
+/// <summary>The implicit connection to a guest node, defined by its container's remote-node meta attribute.</summary>
+/// <param name="Name">The name of both the guest node and the connection.</param>
+/// <param name="Connection">The generated connection resource.</param>
 internal sealed record GuestConnection(string Name, Primitive Connection);
 
-/// <summary>Connections to remote and guest nodes. Source: Pacemaker Explained, "Guest nodes".</summary>
+/// <summary>Identifies remote connections and generates the connections to guest nodes. Source: Pacemaker Explained,
+/// "Guest nodes".</summary>
 internal static class GuestConnections
 {
     public static AgentName Agent { get; } = new("ocf", "pacemaker", "remote");
 
     public static bool IsConnection(Resource resource) => resource is Primitive { Agent: { } agent } && agent == Agent;
 
-    /// <summary>The guest nodes that primitives of the top level and members of groups ask for, in the order written.
-    /// </summary>
+    /// <summary>Returns the guest nodes defined by top-level primitives and group members, in configuration
+    /// order.</summary>
     public static List<GuestConnection> GuestsOf(Configuration configuration)
     {
         var guests = new List<GuestConnection>();
@@ -46,7 +47,7 @@ internal static class GuestConnections
         return guests;
     }
 
-    /// <summary>The connection of a guest or bundle node.</summary>
+    /// <summary>Creates the connection resource for a guest or bundle node.</summary>
     public static Primitive Make(string name, string container, GuestSettings settings)
     {
         List<NameValue> meta =
@@ -90,7 +91,7 @@ internal static class GuestConnections
         };
     }
 
-    // Rules do not count here: nodes must be known before anything is evaluated.
+    // Rules are ignored here, because the nodes must be known before any rule can be evaluated.
     private static void Add(List<GuestConnection> guests, HashSet<string> taken, Primitive container)
     {
         string? name = null;
@@ -119,7 +120,7 @@ internal static class GuestConnections
     }
 }
 
-/// <summary>What a container says of the connection to the guest inside; null for what it does not say.</summary>
+/// <summary>The connection settings from a container's meta attributes. Unset values are null.</summary>
 internal readonly record struct GuestSettings(
     string? Address, string? Port, string? ConnectTimeout, string? AllowMigrate, string? IsManaged)
 {

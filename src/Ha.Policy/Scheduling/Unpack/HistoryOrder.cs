@@ -4,14 +4,15 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>Which of two operations came later, and which of a history still count.</summary>
+/// <summary>Sorts operation history entries by age and finds the entries that are still relevant.</summary>
 internal static class HistoryOrder
 {
-    // Histories are short; a long one is sorted by another way, of the same outcome where the order is sound.
+    // Histories up to this length use insertion sort. Longer ones use a library sort, which gives the same result for a
+    // consistent history.
     private const int FewEntries = 64;
 
-    /// <summary>The entries from the oldest to the youngest. Of two that cannot be told apart, the one that is written
-    /// later counts as the older.</summary>
+    /// <summary>Sorts entries from oldest to newest. If two compare equal, the one listed later counts as
+    /// older.</summary>
     public static void Sort(ValueList<HistoryEntry> entries, List<HistoryEntry> sorted)
     {
         sorted.Clear();
@@ -35,12 +36,12 @@ internal static class HistoryOrder
         }
     }
 
-    /// <summary>True when the first came later than the second.</summary>
+    /// <summary>Returns true if the first entry is newer than the second.</summary>
     public static bool IsNewer(HistoryEntry one, HistoryEntry other, bool isSameNode) =>
         Compare(one, other, isSameNode) > 0;
 
-    /// <summary>Which entries belong to the present run of the resource: the place of what started it, and of the last
-    /// stop; −1 where there is none.</summary>
+    /// <summary>Returns the index of the entry that last made or found the resource active, and the index of the last
+    /// completed stop. Each is -1 if there is none.</summary>
     public static (int Start, int Stop) ActiveRange(List<HistoryEntry> sorted)
     {
         int start = -1, stop = -1, monitored = -1, promoted = -1;
@@ -72,7 +73,7 @@ internal static class HistoryOrder
         return (start, stop);
     }
 
-    // Call ids count on one node; between nodes only times do. Pending operations have no call id.
+    // Call IDs order entries within one node; across nodes, timestamps are used. Pending operations have no call ID.
     private static int Compare(HistoryEntry one, HistoryEntry other, bool isSameNode)
     {
         if (ReferenceEquals(one, other))
@@ -105,7 +106,7 @@ internal static class HistoryOrder
         return ComparePending(one, other);
     }
 
-    // A pending operation may have been overtaken since: the transitions tell.
+    // A pending operation may have been superseded, so compare transition numbers.
     private static int ComparePending(HistoryEntry one, HistoryEntry other)
     {
         if (!TryDecode(one, out var oneId, out var oneOwner) || !TryDecode(other, out var otherId, out var otherOwner))
@@ -118,7 +119,7 @@ internal static class HistoryOrder
             return other.CallId < 0 ? -1 : 1;
         }
 
-        // −1 is an operation of a shutdown, which comes last.
+        // A transition number of -1 marks an operation during shutdown, which sorts last.
         if ((oneId >= 0 && oneId < otherId) || otherId == -1)
         {
             return -1;

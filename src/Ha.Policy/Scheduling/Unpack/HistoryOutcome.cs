@@ -3,7 +3,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>What a resource's history on a node leads to, once all of it is read.</summary>
+/// <summary>Applies the result of a resource's operation history on a node, after all entries have been read: where it
+/// is active, and the response to any failure.</summary>
 internal static class HistoryOutcome
 {
     public static void Apply(
@@ -22,7 +23,7 @@ internal static class HistoryOutcome
         Respond(reading, resource, node, effective);
         if (resource.HasFailed && resource.RemoteNode is { IsUnclean: true } remote)
         {
-            // The connection failed: the remote node is fenced, whether it will be connected again or not.
+            // The connection failed, so the remote node is fenced whether or not it reconnects.
             remote.IsUnseen = false;
         }
 
@@ -43,7 +44,8 @@ internal static class HistoryOutcome
         }
         else if (resource.HistoryId.Contains(':', StringComparison.Ordinal) && !resource.IsGloballyUnique)
         {
-            // An old status with numbers: while stopped, the instance goes by its plain id again.
+            // A legacy status recorded this anonymous instance with a number. Once it is stopped, it uses the plain ID
+            // again.
             resource.HistoryId = resource.Source.Id;
             resource.IsHistoryFound = false;
         }
@@ -52,7 +54,7 @@ internal static class HistoryOutcome
             resource.MustStopOn.Remove(node);
         }
 
-        // A stop at the source does not end a migration that is half done.
+        // A stop on the source does not end a partial migration.
         if (resource.Role == Role.Stopped && resource.MigrationSource == node && resource.MigrationTarget is not null)
         {
             resource.Role = Role.Started;
@@ -71,7 +73,7 @@ internal static class HistoryOutcome
         }
     }
 
-    // It is believed to run on a node that is not there.
+    // Requests fencing if the resource appears to be active on an offline node.
     private static void CheckLostNode(PolicyRun run, PolicyResource resource, PolicyNode node)
     {
         if (resource.Role <= Role.Stopped || node.IsOnline || node.IsInMaintenance || !resource.IsManaged)
@@ -81,7 +83,7 @@ internal static class HistoryOutcome
 
         if (node.IsGuest)
         {
-            // Recovering the container "fences" the guest, whether nodes can be fenced or not.
+            // A guest node is fenced by recovering its container, even if fencing is disabled.
             FencingRequests.Fail(resource);
             FencingRequests.Add(run, node, $"{resource.Id} is thought to be active there", false);
             return;
@@ -95,7 +97,7 @@ internal static class HistoryOutcome
         var reason = $"{resource.Id} is thought to be active there";
         if (node is { IsRemote: true, RemoteResource.HasFailed: false })
         {
-            // Fencing is not needed if the connection comes up again on another node.
+            // Fencing is not needed if the connection recovers on another node.
             node.IsUnseen = true;
             reason = $"{resource.Id} is active there "
                 + "(fencing will be revoked if remote connection can be re-established elsewhere)";
@@ -154,7 +156,7 @@ internal static class HistoryOutcome
         FencingRequests.Fail(resource);
         if (resource.Launcher is { } container)
         {
-            // A bundle's connection may be on another node than its container.
+            // A bundle's connection may run on a different node than its container.
             if (IsInBundle(resource))
             {
                 reading.StopContainer(container);
@@ -183,7 +185,7 @@ internal static class HistoryOutcome
             StopOn(run, resource, node);
         }
 
-        // With a reconnect interval it stays stopped until the failure is over.
+        // With reconnect_interval, the connection stays stopped until the failure expires.
         if (resource.RemoteReconnectMs > 0)
         {
             resource.NextRole = Role.Stopped;
@@ -191,7 +193,7 @@ internal static class HistoryOutcome
         }
     }
 
-    /// <summary>True for a bundle's parts.</summary>
+    /// <summary>Returns true if the resource is part of a bundle.</summary>
     public static bool IsInBundle(PolicyResource resource)
     {
         for (var each = resource.Parent; each is not null; each = each.Parent)
@@ -205,7 +207,8 @@ internal static class HistoryOutcome
         return false;
     }
 
-    // What must stop where nobody can stop it is stopped by fencing: then the node cannot be trusted from here on.
+    // Requires a stop on the node. If the node is unreachable, only fencing can stop the resource, so the node becomes
+    // unclean.
     private static void StopOn(PolicyRun run, PolicyResource resource, PolicyNode node)
     {
         AddOnce(resource.MustStopOn, node);

@@ -3,8 +3,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>The histories of all nodes, in the order in which they can be understood. Lives while the view is made.
-/// </summary>
+/// <summary>Reads the operation histories of all nodes, in dependency order. Used only while the CIB is
+/// unpacked.</summary>
 internal sealed class HistoryReading(PolicyRun run, ResourceReading resources)
 {
     private readonly InstanceFinding _instances = new(run, resources);
@@ -13,9 +13,9 @@ internal sealed class HistoryReading(PolicyRun run, ResourceReading resources)
 
     public PolicyRun Run => run;
 
-    /// <summary>Reads the histories that count by what is known so far.</summary>
-    /// <param name="isLast">Read those of nodes, too, that were never seen.</param>
-    /// <returns>True when some history was read: others may count now.</returns>
+    /// <summary>Reads every unread history whose node is ready, given what is known so far.</summary>
+    /// <param name="isLast">True to also read the histories of nodes that are not ready.</param>
+    /// <returns>True if any history was read, which may make further nodes ready.</returns>
     public bool ReadRound(bool isLast)
     {
         var hasRead = false;
@@ -40,7 +40,8 @@ internal sealed class HistoryReading(PolicyRun run, ResourceReading resources)
         return hasRead;
     }
 
-    /// <summary>Stops containers whose connection failed: where they are is known only now.</summary>
+    /// <summary>Requires a stop for the containers whose connection failed. Their nodes are known only after all
+    /// histories have been read.</summary>
     public void Finish()
     {
         foreach (var container in _containersToStop)
@@ -52,11 +53,11 @@ internal sealed class HistoryReading(PolicyRun run, ResourceReading resources)
         }
     }
 
-    /// <summary>Notes a container that must be stopped because what is in it failed.</summary>
+    /// <summary>Records a container that must be stopped because a resource in it failed.</summary>
     public void StopContainer(PolicyResource container) => _containersToStop.Add(container);
 
-    // Guests and remote nodes count once their connection is up. Without fencing, nodes that are online come first, so
-    // that active instances of clones get the lower numbers, and others do not count at all.
+    // Remote and guest nodes are ready once their connection is known to be started. Without fencing, offline nodes are
+    // skipped, so that active clone instances get the lower instance numbers.
     private bool Counts(PolicyNode node)
     {
         var connection = node.RemoteResource;
@@ -86,7 +87,7 @@ internal sealed class HistoryReading(PolicyRun run, ResourceReading resources)
             return;
         }
 
-        // What left the configuration and lived in a container that is still there, belongs to it.
+        // Attach removed resources to the container that they ran in, if it still exists.
         foreach (var history in state.History)
         {
             if (history.Container is { } id && run.Find(id) is { } container
@@ -168,7 +169,8 @@ internal sealed class HistoryReading(PolicyRun run, ResourceReading resources)
             return;
         }
 
-        // After a stop only monitors of the stopped role go on.
+        // Only recurring operations since the last start or stop are active. After a stop, these are monitors for the
+        // Stopped role.
         var (start, stop) = HistoryOrder.ActiveRange(sorted);
         for (var place = 0; place < sorted.Count; place++)
         {

@@ -5,8 +5,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>A resource's operations on a node, from the oldest to the youngest: which role they leave it in, and what
-/// their failures ask for.</summary>
+/// <summary>Replays a resource's operations on a node from oldest to newest, to determine its role and the response to
+/// its failures.</summary>
 internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resource, PolicyNode node)
 {
     private HistoryEntry? _lastFailure;
@@ -17,10 +17,10 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
 
     public PolicyNode Node => node;
 
-    /// <summary>The worst that the failures so far ask for.</summary>
+    /// <summary>The most severe failure response so far.</summary>
     public FailureResponse OnFailure { get; private set; } = FailureResponse.Ignore;
 
-    /// <summary>Goes on to the next operation.</summary>
+    /// <summary>Processes the next history entry.</summary>
     public void Read(HistoryEntry entry)
     {
         if (entry.Status is OperationStatus.Unknown or OperationStatus.Cancelled
@@ -34,13 +34,14 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
         var judged = Judge(entry, isMasked, isExpired);
         if (isExpired && judged.WasUnexpected)
         {
-            // A recurring operation is set up afresh, so that its failure shows again if it is still there.
+            // Reschedule the recurring operation, so that the failure is reported again if it persists.
             if (entry.Interval > TimeSpan.Zero && node is { IsOnline: true, IsUnclean: false })
             {
                 Run.ExpiredRecurring.Add(entry);
             }
 
-            // Old or not, what failed to start or stop may be active: in a running cluster no clock says otherwise.
+            // In a running cluster, only expired monitor failures are skipped. After a failed start or stop the
+            // resource may be active, however old the failure is.
             var isLook = entry.Operation == Tasks.Monitor || !Run.IsLive;
             if (isLook && (entry.Interval == TimeSpan.Zero || node is { IsOnline: true, IsUnclean: false }))
             {
@@ -110,7 +111,7 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
         }
     }
 
-    // What a result of this kind means: agents' exit codes against what was expected.
+    // Classifies a result by comparing the agent's exit code with the expected one.
     private Judgement Judge(HistoryEntry entry, bool isMasked, bool isExpired)
     {
         var isProbe = IsProbe(entry);
@@ -150,7 +151,7 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
             2 or 3 or 4 or 5 => HardError(entry, isExpired),
             7 => status,
 
-            // Recorded simulations "expect" failures: they are failures all the same.
+            // Any other exit code is a failure, even if a recorded simulation lists it as expected.
             _ => OperationStatus.Error,
         };
         return new Judgement(status, exitCode, expected, wasUnexpected);
@@ -184,7 +185,7 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
         return OperationStatus.Error;
     }
 
-    // A stop that failed for good leaves nothing to try, unless the node can be fenced.
+    // After a hard error in a stop, the resource is blocked unless the node can be fenced.
     private OperationStatus HardError(HistoryEntry entry, bool isExpired)
     {
         if (!isExpired && entry.Operation == Tasks.Stop && !Run.CanFence(node))
@@ -196,7 +197,8 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
         return OperationStatus.HardError;
     }
 
-    /// <summary>An operation did what it should: which role that leaves, and which failures it ends.</summary>
+    /// <summary>Applies a successful operation: updates the role and clears the failure responses that it
+    /// resolves.</summary>
     private void Succeed(HistoryEntry entry, int exitCode, bool isMasked)
     {
         var clears = false;
@@ -282,7 +284,7 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
                 MigrationHistory.ReadFailureFrom(this, entry);
                 break;
             case Tasks.Promote:
-                // Perhaps it is; it is demoted first, and what comes after that is for the next plan.
+                // The resource may be partly promoted, so demote it first. The next plan decides what follows.
                 resource.Role = Role.Promoted;
                 if (resource.NextRole is Role.Unknown or > Role.Unpromoted)
                 {
@@ -297,7 +299,8 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
                 resource.NextRoleReason = "demote with on-fail=block";
                 break;
             case Tasks.Demote:
-                // Promoted it may still be; but to say so would demote it for ever. It is stopped anyway.
+                // The resource may still be promoted, but recording that would cause an endless demote loop. Recovery
+                // stops it anyway.
                 resource.Role = judged.ExitCode == 7 ? Role.Stopped : Role.Unpromoted;
                 break;
         }
@@ -319,7 +322,8 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
                 : $"its {entry.Operation} failed on {node.Name}, and it is not connected again yet";
             if (resource.NextRole == Role.Unknown)
             {
-                // Also where its node is lost: a remote node behind it goes down with it.
+                // Do this even if the connection's host is offline, because the remote node goes down with the
+                // connection.
                 resource.NextRole = Role.Stopped;
                 resource.NextRoleReason = "failure";
             }
@@ -328,14 +332,14 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
         }
     }
 
-    // A failure that would come again.
+    // Bans the resource after a hard failure, which would recur if retried.
     private void Ban(HistoryEntry entry, bool isEverywhere = false)
     {
         var (code, text) = FailureTexts.Ban(entry, resource.Source is Primitive { Agent.Class: "ha" });
         Bans.Add(Run, BannedPart(), isEverywhere ? null : node, code, text, entry.Origin);
     }
 
-    // At least started, so that it is stopped before anything else.
+    // Raises the role to at least Started, so that recovery stops the resource first.
     private void SetActive()
     {
         if (resource.Role < Role.Started)
@@ -347,7 +351,7 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
     private FailureResponse ResponseTo(HistoryEntry entry) =>
         FailureSettings.Of(Run, resource, entry.Operation, entry.Interval);
 
-    // Instances of an anonymous clone are alike: what bans one bans all.
+    // Instances of an anonymous clone are interchangeable, so a ban applies to the whole clone.
     private PolicyResource BannedPart() => resource.IsGloballyUnique ? resource : resource.Top();
 
     private void Record(HistoryEntry entry)
@@ -364,7 +368,7 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
         Run.Failures.Add(new FailedOperation(node, resource, resource.HistoryId, entry));
     }
 
-    // Very old entries have the key for their id.
+    // Entries in very old CIBs have no operation key and use their ID instead.
     private static string KeyOf(HistoryEntry entry) =>
         entry.OperationKey.Length > 0 ? entry.OperationKey : entry.Id;
 

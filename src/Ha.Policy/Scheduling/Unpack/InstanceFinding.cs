@@ -2,18 +2,19 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>Which resource or instance a history belongs to.</summary>
+/// <summary>Matches the entries of a node's operation history to resources and clone instances.</summary>
 internal sealed class InstanceFinding(PolicyRun run, ResourceReading resources)
 {
     private Dictionary<string, PolicyResource>? _byHistoryId;
 
-    /// <summary>The resource that a node's history of this id is about; null for one that is not configured.</summary>
+    /// <summary>Returns the resource or instance that a history ID on a node belongs to; null if it is not
+    /// configured.</summary>
     public PolicyResource? Find(PolicyNode node, string id)
     {
         var found = run.Find(id) ?? ByHistoryId(id);
         if (found is null)
         {
-            // An anonymous clone has at least the instance 0, whatever number the history has.
+            // An anonymous clone always has an instance 0, whatever number the history uses.
             found = run.Find(FailCounts.WithoutNumber(id) + ":0");
             if (found is null || found.IsGloballyUnique)
             {
@@ -56,7 +57,7 @@ internal sealed class InstanceFinding(PolicyRun run, ResourceReading resources)
         return null;
     }
 
-    // First of one id, as they stand in the configuration.
+    // Returns the first resource with this history ID.
     private PolicyResource? ByHistoryId(string id)
     {
         if (_byHistoryId is null)
@@ -82,7 +83,7 @@ internal sealed class InstanceFinding(PolicyRun run, ResourceReading resources)
             {
                 if (place == node && MemberOf(instance, id) is { } member)
                 {
-                    // A second history of one instance on a node stems from a time when instances differed.
+                    // A second history for the same clone on one node dates from when the clone was globally unique.
                     if (member.ActiveOn.Count > 0)
                     {
                         isFreeUsable = false;
@@ -106,7 +107,8 @@ internal sealed class InstanceFinding(PolicyRun run, ResourceReading resources)
 
         found ??= isFreeUsable ? free : null;
 
-        // What needs no fencing does not keep a number for a node that is lost, unless there is one for every node.
+        // If the resource does not require fencing, a history on an offline or unclean node does not use up an
+        // instance, unless clone-max equals the number of nodes.
         if (found is not null && found.Requires != Requirement.Fencing && (!node.IsOnline || node.IsUnclean)
             && !node.IsGuest && clone.Clone!.Max != run.Nodes.Count)
         {
@@ -139,7 +141,7 @@ internal sealed class InstanceFinding(PolicyRun run, ResourceReading resources)
         return null;
     }
 
-    // Where an instance, or any member of it, is active or about to be.
+    // Returns the node where an instance, or any of its members, is active or has a pending operation.
     private static PolicyNode? PlaceOf(PolicyResource instance)
     {
         foreach (var each in PolicyRun.AllOf(instance))

@@ -3,11 +3,11 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>How far live migrations came, from the histories of both nodes: migrate_to on the source, migrate_from on
-/// the target, stop on the source.</summary>
+/// <summary>Determines how far a live migration got, from the histories of both nodes. A complete migration is
+/// migrate_to on the source, migrate_from on the target, then a stop on the source.</summary>
 internal static class MigrationHistory
 {
-    /// <summary>The source gave the resource away.</summary>
+    /// <summary>Processes a successful migrate_to.</summary>
     public static void ReadSuccess(HistoryWalk walk, HistoryEntry entry)
     {
         var (run, resource) = (walk.Run, walk.Resource);
@@ -31,7 +31,7 @@ internal static class MigrationHistory
 
         if (arrival is { Status: OperationStatus.Done, ExitCode: 0 })
         {
-            // Only the stop at the source is owed.
+            // A dangling migration: only the stop on the source is missing.
             resource.Role = Role.Stopped;
             resource.DanglingMigrations.Insert(0, walk.Node);
             return;
@@ -54,7 +54,7 @@ internal static class MigrationHistory
             return;
         }
 
-        // Nothing is known of the target: it is probed first.
+        // The state on the target is unknown, so wait for a probe.
         if (target is { IsOnline: true } && IsUnknownOn(run, resource.Id, names.Target))
         {
             return;
@@ -75,7 +75,7 @@ internal static class MigrationHistory
         }
     }
 
-    /// <summary>The source could not give the resource away.</summary>
+    /// <summary>Processes a failed migrate_to.</summary>
     public static void ReadFailureTo(HistoryWalk walk, HistoryEntry entry)
     {
         var (run, resource) = (walk.Run, walk.Resource);
@@ -100,7 +100,7 @@ internal static class MigrationHistory
         }
     }
 
-    /// <summary>The target could not take the resource.</summary>
+    /// <summary>Processes a failed migrate_from.</summary>
     public static void ReadFailureFrom(HistoryWalk walk, HistoryEntry entry)
     {
         var (run, resource) = (walk.Run, walk.Resource);
@@ -163,7 +163,7 @@ internal static class MigrationHistory
 
             if (found is not null)
             {
-                // Which of several counts, nobody can say: none does.
+                // Several entries match, which is ambiguous, so use none.
                 return null;
             }
 
@@ -189,7 +189,7 @@ internal static class MigrationHistory
         return true;
     }
 
-    // Something happened there after the migration that makes it a thing of the past.
+    // True if the node has a later operation that supersedes the migration.
     private static bool IsNewerAt(
         PolicyRun run, string id, string node, string target, HistoryEntry? departure, HistoryEntry? arrival)
     {

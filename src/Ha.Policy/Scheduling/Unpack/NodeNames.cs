@@ -1,7 +1,7 @@
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>The order of node names that people expect: numbers in them by value (node2 before node10), letters in
-/// either case.</summary>
+/// <summary>Compares node names in natural order: numbers by value (node2 before node10), and letters
+/// case-insensitively.</summary>
 internal static class NodeNames
 {
     public static int Compare(string one, string other)
@@ -30,7 +30,7 @@ internal static class NodeNames
         return left < one.Length ? 1 : right < other.Length ? -1 : 0;
     }
 
-    // Leading zeros do not count.
+    // Returns the digits at the index without leading zeros, and advances the index.
     private static ReadOnlySpan<char> NumberAt(string text, ref int index)
     {
         while (index < text.Length && text[index] == '0')

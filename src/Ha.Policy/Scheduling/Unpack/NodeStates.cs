@@ -4,16 +4,17 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>How nodes are: online, unclean, leaving, set aside. Source: Pacemaker Explained, "Node state".</summary>
+/// <summary>Determines each node's state: online, unclean, pending, shutting down, standby or maintenance. Source:
+/// Pacemaker Explained, "Node state".</summary>
 internal static class NodeStates
 {
-    /// <summary>In a running cluster: the node was gone before it had stopped everything, as it had said it would.
-    /// </summary>
+    /// <summary>The attribute that marks a node that disappeared during shutdown, before it had stopped all its
+    /// resources. Used only in a running cluster.</summary>
     public const string CutShort = "shutdown-cut-short";
 
     private const string InMembership = "peer is no longer part of the cluster";
 
-    /// <summary>Reads the states of all nodes, and the histories of those whose history counts.</summary>
+    /// <summary>Reads the states of all nodes and the relevant operation histories.</summary>
     public static void Read(PolicyRun run, HistoryReading histories)
     {
         foreach (var state in run.Cib.Status.Nodes)
@@ -24,7 +25,8 @@ internal static class NodeStates
             }
         }
 
-        // A remote node's history counts once its connection is known to be up, which other histories say.
+        // Repeat, because a remote node's history can be read only after other histories show that its connection is
+        // up.
         while (histories.ReadRound(isLast: false))
         {
         }
@@ -51,12 +53,12 @@ internal static class NodeStates
         }
     }
 
-    /// <summary>The node that a state speaks of; null where it is not known.</summary>
+    /// <summary>Returns the node that a status entry belongs to; null if the node is unknown.</summary>
     public static PolicyNode? Find(PolicyRun run, NodeState state) =>
         (state.Id.Length > 0 ? run.FindNodeByIdAlone(state.Id) : null)
         ?? (state.Name.Length > 0 ? run.FindNode(state.Name) : null);
 
-    /// <summary>Remote and guest nodes are as their connections are.</summary>
+    /// <summary>Derives a remote or guest node's state from its connection and container.</summary>
     public static void ReadRemoteState(PolicyNode node)
     {
         if (node.RemoteResource is not { } connection)
@@ -94,7 +96,7 @@ internal static class NodeStates
         }
     }
 
-    /// <summary>Attributes that the state of a remote node adds.</summary>
+    /// <summary>Applies the transient attributes of a remote or guest node.</summary>
     public static void ReadRemoteAttributes(PolicyRun run, PolicyNode node, NodeState state)
     {
         NodesView.AddTransient(run, node, state);
@@ -217,9 +219,9 @@ internal static class NodeStates
         return isMember;
     }
 
-    // The host is there, and its program is not. In a running cluster it is on its way back: what runs there goes on,
-    // and whatever rests on it as well, so nothing moves meanwhile, and nothing new goes there.
-    // One that was stopping everything, to leave or to be fenced, is none of those.
+    // Marks a member without a running daemon as pending. In a running cluster the daemon is assumed to be restarting,
+    // so the node is treated as in maintenance mode: its resources and their dependents keep running, and nothing moves
+    // to or from it. A node that was stopping its resources for shutdown or fencing is treated as in standby instead.
     private static void SetPending(PolicyRun run, PolicyNode node)
     {
         var goesOn = run.IsLive && node.Attribute(CutShort) is null && !run.Cib.Status.Fencing.Any(record =>
@@ -229,7 +231,7 @@ internal static class NodeStates
         node.IsStandby |= !goesOn;
     }
 
-    // It was not expected to be up: what is there of it, is on its way.
+    // The node was not expected to be up, so if it is partly up, it is treated as joining.
     private static void ReadUnexpected(PolicyRun run, PolicyNode node, NodeState state)
     {
         if (IsPendingTooLong(run, state))
@@ -263,7 +265,7 @@ internal static class NodeStates
     private static bool IsShutdownRequested(PolicyNode node) =>
         node.Attribute("shutdown") is { } value && value != "0";
 
-    // A truth value, or the time of the request.
+    // The attribute is either a boolean or the time of the request.
     private static bool IsTerminationRequested(PolicyNode node)
     {
         var value = node.Attribute("terminate");

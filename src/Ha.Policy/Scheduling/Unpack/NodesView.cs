@@ -4,15 +4,15 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>Which nodes there are: configured ones, and those that resources make (remote, guest and bundle nodes).
-/// </summary>
+/// <summary>Creates the run's nodes: the configured ones, and the remote, guest and bundle nodes that resources
+/// define.</summary>
 internal static class NodesView
 {
-    /// <summary>Adds all nodes in the order of their names, with their permanent attributes.</summary>
-    /// <param name="run">The run.</param>
-    /// <param name="guests">Connections of guest nodes, which meta attributes ask for.</param>
-    /// <returns>How many nodes are known before any bundle is looked at: the default of clone-max counts these.
-    /// </returns>
+    /// <summary>Adds all nodes in name order, with their permanent attributes.</summary>
+    /// <param name="run">The scheduler run.</param>
+    /// <param name="guests">The guest connections defined by meta attributes.</param>
+    /// <returns>The number of nodes, excluding those of bundles and removed connections. This is the default for
+    /// clone-max.</returns>
     public static int Read(PolicyRun run, List<GuestConnection> guests)
     {
         run.FormerConnections.AddRange(FormerConnections(run, guests));
@@ -29,8 +29,8 @@ internal static class NodesView
         return count;
     }
 
-    /// <summary>Until something is heard of a node, its state is unknown: it is unclean, if nodes are fenced at start.
-    /// A remote node without a connection is not looked at.</summary>
+    /// <summary>Marks a node as unseen until its status is read, and as unclean if startup-fencing applies. A remote
+    /// node without a connection is skipped.</summary>
     public static void PrepareFencing(PolicyRun run, PolicyNode node)
     {
         if (node.IsRemoteKind && node.RemoteResource is null)
@@ -42,8 +42,7 @@ internal static class NodesView
         node.IsUnseen = true;
     }
 
-    /// <summary>Nodes that nobody configured and that are known only after the resources: those of bundles, and those
-    /// of connections that left the configuration.</summary>
+    /// <summary>Returns the unconfigured nodes that come from bundles and from removed connections.</summary>
     public static IEnumerable<PolicyNode> LaterNodesOf(PolicyRun run) =>
         run.Cib.Configuration.Resources.SelectMany(BundleReading.NodeNamesOf)
             .Concat(run.FormerConnections)
@@ -99,7 +98,7 @@ internal static class NodesView
         return drafts;
     }
 
-    // A connection that left the configuration still makes its node, while some node's history has it.
+    // A connection that was removed from the configuration still defines its node while any node has history for it.
     private static List<string> FormerConnections(PolicyRun run, List<GuestConnection> guests)
     {
         var seen = new List<string>();
@@ -174,7 +173,7 @@ internal static class NodesView
         }
     }
 
-    /// <summary>Sets the attributes that vanish with the node over the permanent ones.</summary>
+    /// <summary>Adds a node's transient attributes, which override the permanent ones.</summary>
     public static void AddTransient(PolicyRun run, PolicyNode node, NodeState state)
     {
         var input = new RuleInput { Now = run.Now };

@@ -6,7 +6,7 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>Cluster options, under their names of today and their old ones. Source: Pacemaker Explained, "Cluster
+/// <summary>Reads the cluster options under their current and legacy names. Source: Pacemaker Explained, "Cluster
 /// options".</summary>
 internal static class OptionsView
 {
@@ -28,14 +28,15 @@ internal static class OptionsView
         ("is_managed_default", "is-managed-default"),
     ];
 
-    // Every name that is read here, and so by anybody who plans: agents keep notes of their own beside them.
+    // All option names that the scheduler reads. Agents store their own data as other properties, which do not affect
+    // the plan.
     private static readonly FrozenSet<string> s_names = PropertyCatalog.Cluster
         .SelectMany(property => new[] { property.Name, property.Alias ?? property.Name })
         .Concat(s_oldNames.SelectMany(pair => new[] { pair.Old, pair.Name }))
         .Concat(["cluster-name", "have-watchdog", "is-managed-default"])
         .ToFrozenSet(StringComparer.Ordinal);
 
-    /// <summary>True when two lists of properties give the same options.</summary>
+    /// <summary>Returns true if two lists of properties define the same scheduler options.</summary>
     public static bool IsAlike(ValueList<AttributeSet> one, ValueList<AttributeSet> other) =>
         one == other || Read(one) == Read(other);
 
@@ -73,7 +74,7 @@ internal static class OptionsView
         options.FeatureSet = run.Cib.ImportedAttributes.GetValueOrDefault("crm_feature_set") ?? "";
         ReadFencing(options);
 
-        // A watchdog makes nodes harmless without any device.
+        // A watchdog can fence nodes without a fence device.
         run.HasFencingDevice = options.HasWatchdog;
         ReadRecovery(run, options);
         ReadPlacement(options);
@@ -119,7 +120,8 @@ internal static class OptionsView
         options.ClusterDelayMs = ValueText.Milliseconds(Option(options, "cluster-delay"), 60_000);
     }
 
-    // Fencing for lost quorum needs fencing, and a partition that ever had quorum.
+    // no-quorum-policy=fence applies only if fencing is enabled and the partition has had quorum. Otherwise it falls
+    // back to stop.
     private static QuorumPolicy QuorumPolicyOf(PolicyRun run, PolicyOptions options)
     {
         switch (Option(options, "no-quorum-policy")?.ToLowerInvariant())

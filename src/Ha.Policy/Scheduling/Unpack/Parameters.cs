@@ -3,13 +3,13 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>Parameters of a resource, as an agent on a node gets them.</summary>
+/// <summary>Evaluates the parameters that a resource's agent receives on a node.</summary>
 internal static class Parameters
 {
     private const int AnyNode = -1;
 
-    /// <summary>Instance attributes after rules and templates, with those of what the resource is part of. Kept: do not
-    /// change what is returned.</summary>
+    /// <summary>Returns the instance attributes after applying rules and templates, including those inherited from
+    /// parents. The result is cached and must not be modified.</summary>
     public static IReadOnlyDictionary<string, string> Of(PolicyRun run, PolicyResource resource, PolicyNode? node)
     {
         var key = node is not null && LooksAtNode(resource) ? node.Index : AnyNode;

@@ -3,7 +3,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>Operations that were asked for and have not ended.</summary>
+/// <summary>Applies pending history entries, which are operations that have been requested but have not
+/// finished.</summary>
 internal static class PendingOperations
 {
     public static void Read(PolicyResource resource, PolicyNode node, HistoryEntry entry, PolicyRun run)
@@ -11,10 +12,10 @@ internal static class PendingOperations
         switch (entry.Operation)
         {
             case Tasks.Start:
-                // On a node that is lost nobody goes on with it: it only may be active there.
+                // On an offline node the start will not complete, although the resource may be active there.
                 resource.IsStartPending |= !run.IsLive || node.IsOnline;
                 resource.StartPendingOn = node.IsOnline ? node : resource.StartPendingOn;
-                // Whatever was before it: who starts is not promoted yet.
+                // A resource that is starting is not promoted, whatever its earlier role was.
                 resource.Role = resource.Top().IsPromotable ? Role.Unpromoted : Role.Started;
                 break;
             case Tasks.Promote:
@@ -22,7 +23,8 @@ internal static class PendingOperations
                 resource.IsPromotePending = true;
                 break;
             case Tasks.Stop when run.IsLive && node.IsOnline && !resource.MustStopOn.Contains(node):
-                // It will be stopped in a moment, whatever is wanted now: what rests on it must hear of that.
+                // The stop will complete regardless of the new plan, so keep it in the graph for the resource's
+                // dependents.
                 resource.MustStopOn.Add(node);
                 break;
             case Tasks.Demote when run.IsLive && node.IsOnline && !resource.MustDemoteOn.Contains(node):
@@ -30,12 +32,12 @@ internal static class PendingOperations
                 break;
             case Tasks.MigrateTo when node.IsUnclean && entry.MigrateTarget is { } name
                 && run.FindNode(name) is { } target && !resource.MustStopOn.Contains(target):
-                // The source is lost: how far the migration came is not known.
+                // The source node is unclean, so the migration's progress is unknown. Stop the resource on the target.
                 resource.MustStopOn.Add(target);
                 break;
         }
 
-        // A pending probe says nothing that is worth showing.
+        // Pending probes are not shown in the status.
         if (resource.PendingTask is null
             && !(entry.Operation == Tasks.Monitor && entry.Interval == TimeSpan.Zero))
         {

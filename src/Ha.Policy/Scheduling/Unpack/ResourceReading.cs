@@ -3,8 +3,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>Resources with all that they expand to: members, instances, replicas, connections. Lives while the view is
-/// made.</summary>
+/// <summary>Creates the run's resources from the configuration, with their members, instances, replicas and
+/// connections. Used only while the CIB is unpacked.</summary>
 internal sealed class ResourceReading
 {
     private readonly PolicyRun _run;
@@ -23,11 +23,11 @@ internal sealed class ResourceReading
         _laterNodes = [.. NodesView.LaterNodesOf(run)];
     }
 
-    /// <summary>Nodes that are known so far: bundles add theirs while they are read. The default of clone-max.
-    /// </summary>
+    /// <summary>The number of nodes known so far, which is the default for clone-max. Reading a bundle adds its guest
+    /// nodes.</summary>
     public int NodeCount { get; set; }
 
-    /// <summary>Reads all resources; the connections of guests come last.</summary>
+    /// <summary>Reads all resources, then the guest connections, and sorts them by priority.</summary>
     public void ReadAll(List<GuestConnection> guests)
     {
         foreach (var resource in _run.Cib.Configuration.Resources)
@@ -59,11 +59,11 @@ internal sealed class ResourceReading
         _run.Resources.AddRange(sorted);
     }
 
-    /// <summary>Reads one resource and what is in it.</summary>
-    /// <param name="source">What is written.</param>
-    /// <param name="parent">What it is part of.</param>
-    /// <param name="number">Number of the instance that it is, or is in; null outside of clones.</param>
-    /// <returns>Null for one that makes no sense, which is left out.</returns>
+    /// <summary>Reads one resource and its descendants.</summary>
+    /// <param name="source">The configured resource.</param>
+    /// <param name="parent">The parent resource, or null.</param>
+    /// <param name="number">The instance number; null outside of clones.</param>
+    /// <returns>Null if the resource is invalid and is skipped.</returns>
     public PolicyResource? Read(Resource source, PolicyResource? parent, int? number)
     {
         var whole = source is Primitive primitive ? TemplateCompletion.Complete(primitive, _templates) : source;
@@ -97,7 +97,8 @@ internal sealed class ResourceReading
         if (!_run.Options.IsSymmetric && whole is Primitive made && GuestConnections.IsConnection(made)
             && resource.Meta.ContainsKey("container"))
         {
-            // Nobody writes where a guest's connection may be: it goes with its container.
+            // In an opt-in cluster, allow a guest's connection on every node: it has no location constraints and
+            // follows its container.
             foreach (var node in _run.Nodes)
             {
                 resource.Allowed.Set(node.Index, 0);
@@ -132,7 +133,7 @@ internal sealed class ResourceReading
         return isSound ? resource : null;
     }
 
-    /// <summary>One more instance of a clone; over clone-max it is one that was removed.</summary>
+    /// <summary>Adds an instance to a clone. An instance beyond clone-max is marked as removed.</summary>
     public PolicyResource? AddInstance(PolicyResource clone)
     {
         var settings = clone.Clone!;
@@ -155,8 +156,8 @@ internal sealed class ResourceReading
         return instance;
     }
 
-    /// <summary>A resource that only history knows. It is stopped, if that is wanted, and otherwise left alone.
-    /// </summary>
+    /// <summary>Adds a resource that exists only in the operation history. It is stopped if stop-removed-resources is
+    /// set, and is otherwise unmanaged.</summary>
     public PolicyResource? AddRemoved(ResourceHistory history)
     {
         var former = FormerOf(history.ResourceId);
@@ -187,20 +188,20 @@ internal sealed class ResourceReading
         _run.Resources.Add(resource);
         if (GuestConnections.IsConnection(source) && _run.FindNode(source.Id) is { IsRemoteKind: true } node)
         {
-            // A node whose connection left the configuration is on its way out.
+            // A node whose connection was removed from the configuration is treated as shutting down.
             resource.RemoteNode = node;
             node.RemoteResource = resource;
             node.IsShuttingDown = true;
             _run.HasRemoteNodes = true;
 
-            // From now on it is there for what only history knows.
+            // Allow the removed resources that are added later on this node.
             _laterNodes.Remove(node);
         }
 
         return resource;
     }
 
-    // What it was when the configuration last had it; null where only history knows it.
+    // Returns the resource's last known configuration; null if there is none.
     private Primitive? FormerOf(string id)
     {
         Primitive? last = null;
@@ -212,8 +213,8 @@ internal sealed class ResourceReading
         return last;
     }
 
-    /// <summary>Scores at the start: 0 on every node of a symmetric cluster; but never on nodes that bundles or removed
-    /// connections make.</summary>
+    /// <summary>Returns the initial score table. A symmetric cluster allows every node except those of bundles and
+    /// removed connections; in an opt-in cluster the table is empty.</summary>
     public NodeTable NewTable()
     {
         var table = new NodeTable(_run.Nodes.Count);
@@ -231,7 +232,7 @@ internal sealed class ResourceReading
         return table;
     }
 
-    /// <summary>A bundle makes this node from now on. Where it was known before, resources had counted on it.</summary>
+    /// <summary>Reserves a node for a bundle, banning the resources that were already allowed on it.</summary>
     public void TakeForBundle(PolicyNode node)
     {
         _laterNodes.Add(node);
@@ -261,7 +262,8 @@ internal sealed class ResourceReading
         return group.Children.Count > 0;
     }
 
-    // With clone-max 0 one instance is made all the same, as a removed one: history must find its clone.
+    // With clone-max=0, one instance is still created and marked as removed, so that history can be matched to the
+    // clone.
     private bool ReadInstances(PolicyResource clone)
     {
         var settings = clone.Clone!;
@@ -332,7 +334,7 @@ internal sealed class ResourceReading
         }
     }
 
-    // A container that lives in what it contains is none.
+    // Detects a cycle in which a container would run inside its own resource.
     private static bool LivesIn(PolicyResource inner, PolicyResource outer)
     {
         for (var each = inner; each is not null; each = each.Launcher)
@@ -346,7 +348,7 @@ internal sealed class ResourceReading
         return false;
     }
 
-    // A connection and the node that it makes find each other.
+    // Links a connection resource and its remote or guest node to each other.
     private static void LinkNode(PolicyRun run, PolicyResource resource)
     {
         if (!GuestConnections.IsConnection(resource.Source)

@@ -4,13 +4,14 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>What meta attributes say of a resource. Source: Pacemaker Explained, "Resource options".</summary>
+/// <summary>Reads a resource's settings from its meta attributes. Source: Pacemaker Explained, "Resource
+/// options".</summary>
 internal static class ResourceSettings
 {
     private static readonly string[] s_agentsWithInstances = ["ocf", "ha", "stonith"];
 
-    /// <summary>Meta attributes in the order of their precedence: attributes of the element (as very old files have
-    /// them), its own blocks, its parent's, the defaults.</summary>
+    /// <summary>Collects the meta attributes in order of precedence: the element's XML attributes (used by very old
+    /// CIBs), its own attribute sets, its parent's, then the resource defaults.</summary>
     public static void ReadMeta(PolicyRun run, PolicyResource resource)
     {
         var meta = resource.Meta;
@@ -32,7 +33,7 @@ internal static class ResourceSettings
         AddSets(run, meta, run.Cib.Configuration.ResourceDefaults, input);
     }
 
-    /// <summary>Settings that all kinds of resources have.</summary>
+    /// <summary>Reads the settings that all kinds of resources share.</summary>
     public static void Read(PolicyRun run, PolicyResource resource)
     {
         var meta = resource.Meta;
@@ -65,7 +66,7 @@ internal static class ResourceSettings
         ReadUtilization(run, resource);
     }
 
-    /// <summary>The role that target-role limits a resource to; null where it limits nothing.</summary>
+    /// <summary>Returns the role that target-role limits a resource to; null if it sets no limit.</summary>
     public static Role? TargetRole(PolicyResource resource)
     {
         var text = resource.Meta.GetValueOrDefault("target-role");
@@ -78,13 +79,13 @@ internal static class ResourceSettings
         {
             Role.Stopped => Role.Stopped,
 
-            // Promotion is what happens anyway; and what cannot be promoted, cannot be kept from it.
+            // Unpromoted is a limit only for promotable clones. Promoted sets no limit.
             Role.Unpromoted when resource.Top().IsPromotable => Role.Unpromoted,
             _ => null,
         };
     }
 
-    /// <summary>Somebody wants it stopped, or not promoted.</summary>
+    /// <summary>Returns true if target-role is Stopped, or is Unpromoted for a promotable clone.</summary>
     public static bool IsDisabled(PolicyResource resource) =>
         ValueText.RoleOf(resource.Meta.GetValueOrDefault("target-role")) switch
         {
@@ -93,7 +94,7 @@ internal static class ResourceSettings
             _ => false,
         };
 
-    /// <summary>True for agents whose instances can be told apart.</summary>
+    /// <summary>Returns true if the agent's class supports globally unique clone instances.</summary>
     public static bool CanBeUnique(AgentName? agent) =>
         agent is not null && s_agentsWithInstances.Contains(agent.Class);
 
@@ -186,7 +187,7 @@ internal static class ResourceSettings
             return;
         }
 
-        // A connection to a remote node moves without harm; one to a guest goes with the guest.
+        // A remote connection may migrate by default. A guest's connection moves only with its container.
         if (migrate is null && !resource.Meta.ContainsKey("container"))
         {
             resource.IsAllowedToMigrate = true;
@@ -196,7 +197,7 @@ internal static class ResourceSettings
         resource.RemoteReconnectMs = (int)Math.Min(ValueText.Milliseconds(reconnect, 0), int.MaxValue);
         if (resource.RemoteReconnectMs > 0)
         {
-            // The failure must be over when the next attempt is due.
+            // The failure must expire when the next connection attempt is due.
             resource.FailureTimeout = resource.RemoteReconnectMs / 1000;
         }
     }

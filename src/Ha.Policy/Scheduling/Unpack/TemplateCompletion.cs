@@ -3,12 +3,12 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>Primitives with what they take from their templates. Source: Pacemaker Explained, "Reusing parts of the
+/// <summary>Merges primitives with their templates. Source: Pacemaker Explained, "Reusing parts of the
 /// configuration".</summary>
 internal static class TemplateCompletion
 {
-    /// <summary>The primitive as if it had been written whole. Its own blocks stand after its template's, so that they
-    /// win; its own operations take the place of the template's with the same name and role.</summary>
+    /// <summary>Returns the primitive merged with its template. Its own attribute sets come last so that they take
+    /// precedence, and its own operations replace the template's with the same name and role.</summary>
     public static Primitive Complete(Primitive primitive, Dictionary<string, Template> templates)
     {
         if (primitive.TemplateId is null || !templates.TryGetValue(primitive.TemplateId, out var template))

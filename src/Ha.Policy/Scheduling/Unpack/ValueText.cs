@@ -4,10 +4,10 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>Values of options and meta attributes, as Pacemaker reads them.</summary>
+/// <summary>Parses the values of options and meta attributes as Pacemaker does.</summary>
 internal static class ValueText
 {
-    /// <summary>True, false, or what holds where the value is neither or missing.</summary>
+    /// <summary>Parses a boolean. Returns <paramref name="otherwise"/> if the text is missing or invalid.</summary>
     public static bool Truth(string? text, bool otherwise) => text?.ToLowerInvariant() switch
     {
         "true" or "yes" or "on" or "y" or "1" => true,
@@ -15,11 +15,11 @@ internal static class ValueText
         _ => otherwise,
     };
 
-    /// <summary>A length of time in milliseconds; seconds where it has no unit.</summary>
+    /// <summary>Parses a duration into milliseconds. A number without a unit is in seconds.</summary>
     public static long Milliseconds(string? text, long otherwise) =>
         text is not null && IntervalText.TryParse(text, out var length) ? (long)length.TotalMilliseconds : otherwise;
 
-    /// <summary>A whole number.</summary>
+    /// <summary>Parses an integer. Returns <paramref name="otherwise"/> if the text is missing or invalid.</summary>
     public static int Number(string? text, int otherwise) =>
         int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
             ? number
@@ -28,7 +28,7 @@ internal static class ValueText
     public static bool Same(string? one, string other) =>
         string.Equals(one, other, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>A role under its name of today or its old one; Unknown for anything else.</summary>
+    /// <summary>Parses a role's current or legacy name. Returns Unknown for any other text.</summary>
     public static Role RoleOf(string? text) => text?.ToLowerInvariant() switch
     {
         "stopped" => Role.Stopped,

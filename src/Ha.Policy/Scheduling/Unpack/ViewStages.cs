@@ -3,8 +3,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>What is true now: options, nodes, tickets, resources with their instances, and what history says of them.
-/// Nothing here is a decision. Read this file first in this folder.</summary>
+/// <summary>Unpacks the CIB into the current cluster state: options, nodes, resources with their instances, and
+/// operation history. Makes no scheduling decisions. Start reading this directory here.</summary>
 internal static class ViewStages
 {
     public static PolicyRun Read(Cib cib, long now, bool withScores, bool withReasons, bool isLive)
@@ -29,7 +29,7 @@ internal static class ViewStages
         return run;
     }
 
-    // Some device unfences: then nearly everything waits for unfencing.
+    // True if a fence device provides unfencing, in which case most resources require it.
     private static bool AsksForUnfencing(Configuration configuration)
     {
         foreach (var resource in configuration.Resources)

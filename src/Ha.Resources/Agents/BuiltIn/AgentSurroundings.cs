@@ -2,27 +2,28 @@ using System.Net;
 
 namespace Ha.Resources.Agents.BuiltIn;
 
-/// <summary>What a node gives its built-in agents: each takes what it needs.</summary>
+/// <summary>The services that the daemon provides to its built-in agents.</summary>
 public sealed record AgentSurroundings
 {
-    /// <summary>The cluster.</summary>
+    /// <summary>Access to the cluster state and node attributes.</summary>
     public required IClusterFacts Facts { get; init; }
 
-    /// <summary>The clock.</summary>
+    /// <summary>The time source for timeouts and delays.</summary>
     public required TimeProvider Time { get; init; }
 
-    /// <summary>Where an agent tells what it does.</summary>
+    /// <summary>Writes a message to the daemon's log.</summary>
     public required Action<string> Log { get; init; }
 
-    /// <summary>Told the resource whose server ended, so that nobody waits for the next monitor.</summary>
+    /// <summary>Called with a resource's ID when its server process exits, so that a monitor runs
+    /// immediately.</summary>
     public required Action<string> ServerEnded { get; init; }
 
-    /// <summary>Addresses that the nodes of the cluster speak from.</summary>
+    /// <summary>Returns the addresses that the nodes use for cluster communication.</summary>
     public required Func<IReadOnlyCollection<IPAddress>> RingAddresses { get; init; }
 
-    /// <summary>What virtual routers see of the cluster.</summary>
+    /// <summary>Access to the cluster state for VRRP virtual routers.</summary>
     public required IRouterFacts Routers { get; init; }
 
-    /// <summary>Where sockets are, and what need not outlast the host's next start.</summary>
+    /// <summary>The directory for sockets and other files that need not survive a reboot.</summary>
     public required string RunFolder { get; init; }
 }

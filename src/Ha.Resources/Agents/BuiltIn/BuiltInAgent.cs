@@ -4,35 +4,36 @@ using Ha.Resources.Database.Workload;
 
 namespace Ha.Resources.Agents.BuiltIn;
 
-/// <summary>Looks whether a host has what a resource needs, before anything is started. Changes nothing.</summary>
-/// <param name="parameters">The resource's, with its secrets.</param>
-/// <param name="nodes">Names and addresses of the nodes.</param>
-/// <param name="cancel">Ends it.</param>
+/// <summary>Checks, without changing anything, whether this host meets a resource's requirements.</summary>
+/// <param name="parameters">The resource's parameters, with secrets resolved.</param>
+/// <param name="nodes">The names and addresses of the nodes.</param>
 public delegate Task<ValueList<HostFinding>> HostInspector(
     ValueMap<string> parameters, IReadOnlyList<(string Node, string Address)> nodes, CancellationToken cancel);
 
-/// <summary>All that the rest of the program has to know of an agent of class ha. Where it is named: the
-/// program's list of them.</summary>
+/// <summary>The registration of a built-in agent (class <c>ha</c>): its metadata, factory and checks. To add an agent,
+/// add its registration to <c>BuiltInAgents</c>.</summary>
 public sealed record BuiltInAgent
 {
-    /// <summary>What it says of itself.</summary>
+    /// <summary>The agent's metadata: its parameters and actions.</summary>
     public required AgentMetadata Metadata { get; init; }
 
-    /// <summary>Makes it. What can be disposed is, when the node ends.</summary>
+    /// <summary>Creates the agent. If it is disposable, it is disposed when the daemon exits.</summary>
     public required Func<AgentSurroundings, IResourceAgents> Make { get; init; }
 
-    /// <summary>What is wrong with its resources in a cluster file, beside names and kinds of parameters.</summary>
+    /// <summary>Validates the agent's resources in a configuration file, beyond the generic checks of parameter names
+    /// and types.</summary>
     public ConfigurationCheck CheckFile { get; init; } = static (_, _) => { };
 
     /// <summary>The agent's own top-level section in the configuration file, or null if it has none.</summary>
     public AgentSection? Section { get; init; }
 
-    /// <summary>What is wrong with this host; null where there is nothing to look at.</summary>
+    /// <summary>Checks whether this host can run the resource; null if the agent has no such checks.</summary>
     public HostInspector? InspectHost { get; init; }
 
-    /// <summary>How `ha test failover` drives its servers; null where it cannot.</summary>
+    /// <summary>The workload that <c>ha test failover</c> runs against the agent's servers; null if there is
+    /// none.</summary>
     public WorkloadKind? Workload { get; init; }
 
-    /// <summary>Its name without the class.</summary>
+    /// <summary>The agent's name without its class.</summary>
     public string Type => Metadata.Agent.Type;
 }

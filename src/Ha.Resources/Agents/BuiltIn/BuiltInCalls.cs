@@ -3,22 +3,22 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Agents.BuiltIn;
 
-/// <summary>Calls of the agents of class ha, by their type. They work in this process, where nothing can be killed: an
-/// operation that hangs, as at a disk or a mount that does not answer, is over for the cluster when its time is, and
-/// nothing else begins on its resource before it has truly ended.</summary>
-/// <param name="agents">The agents.</param>
+/// <summary>Dispatches operations to the built-in agents (class <c>ha</c>) by type. These agents run inside the daemon
+/// and cannot be killed. An operation that hangs, for example on an unresponsive disk, is reported as timed out, and no
+/// other operation runs on its resource until it actually ends.</summary>
 public sealed class BuiltInCalls(IReadOnlyDictionary<string, IResourceAgents> agents) : IResourceAgents, IDisposable
 {
     private readonly ConcurrentDictionary<string, Task> _hanging = new(StringComparer.Ordinal);
 
-    /// <summary>How long after its time an operation may still say itself how it ended.</summary>
+    /// <summary>The extra time after its timeout in which an operation may still return its own result.</summary>
     internal TimeSpan Grace { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Some agents, made for a node.</summary>
+    /// <summary>Creates the given built-in agents with the daemon's services.</summary>
     public static BuiltInCalls Of(IEnumerable<BuiltInAgent> all, AgentSurroundings surroundings) =>
         new(all.ToDictionary(agent => agent.Type, agent => agent.Make(surroundings), StringComparer.Ordinal));
 
-    /// <summary>Ends the agents. What they started goes on, and is found again.</summary>
+    /// <summary>Disposes the agents. The services that they started keep running, and the next daemon process adopts
+    /// them.</summary>
     public void Dispose()
     {
         foreach (var agent in agents.Values.OfType<IDisposable>())
@@ -47,7 +47,7 @@ public sealed class BuiltInCalls(IReadOnlyDictionary<string, IResourceAgents> ag
             _hanging.TryRemove(request.ResourceId, out _);
         }
 
-        // What hangs at once must not hold up whoever asks.
+        // Run on the thread pool, so that an agent that blocks synchronously does not block the caller.
         var work = Task.Run(() => agent.Run(request, cancel), CancellationToken.None);
         if (!await IsOver(work, request.Timeout + Grace).ConfigureAwait(false))
         {

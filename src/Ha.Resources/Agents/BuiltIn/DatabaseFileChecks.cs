@@ -3,16 +3,16 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Agents.BuiltIn;
 
-/// <summary>What every database with one primary needs of a cluster file. Without it data is lost sooner or later: each
-/// is a warning that says why.</summary>
+/// <summary>Configuration checks shared by all single-primary database agents. They warn about configurations that can
+/// lose data.</summary>
 public static class DatabaseFileChecks
 {
-    /// <summary>The resources of an agent.</summary>
+    /// <summary>Returns all primitives that use the given agent.</summary>
     public static IEnumerable<Primitive> Of(Configuration configuration, AgentName agent) =>
         configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>()
             .Where(primitive => primitive.Agent == agent);
 
-    /// <summary>Fencing is there, and the resource is a promotable clone.</summary>
+    /// <summary>Warns if fencing is not configured or the resource is not a promotable clone.</summary>
     public static void Check(Configuration configuration, Primitive primitive, DiagnosticList diagnostics)
     {
         var hasDevice = configuration.Resources.OfType<Primitive>().Any(device => device.IsFencingDevice);
@@ -34,7 +34,7 @@ public static class DatabaseFileChecks
         }
     }
 
-    /// <summary>Warns of something in a cluster file.</summary>
+    /// <summary>Adds a warning at the given position in the configuration file.</summary>
     public static void Warn(string code, Origin at, string text, string fix, DiagnosticList diagnostics) =>
         diagnostics.Warning(code, new Position(at.File ?? "", at.Line, at.Column), text, fix);
 }

@@ -1,7 +1,7 @@
 namespace Ha.Resources.Agents.BuiltIn;
 
-/// <summary>Something on this host with which a server will not start or not follow.</summary>
-/// <param name="Code">As diagnostics have them.</param>
-/// <param name="Text">What it is.</param>
-/// <param name="Fix">What to do; empty where the text says it.</param>
+/// <summary>A problem on this host that would prevent a server from starting or replicating.</summary>
+/// <param name="Code">The diagnostic code, such as HA2140.</param>
+/// <param name="Text">A description of the problem.</param>
+/// <param name="Fix">How to fix it; empty if the description already covers that.</param>
 public sealed record HostFinding(string Code, string Text, string Fix);

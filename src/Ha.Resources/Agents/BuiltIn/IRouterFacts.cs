@@ -2,45 +2,50 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Agents.BuiltIn;
 
-/// <summary>What virtual routers see of the cluster, and how they tell others.</summary>
+/// <summary>A VRRP virtual router's access to the cluster state, and its means of publishing its own state.</summary>
 public interface IRouterFacts
 {
-    /// <summary>This node.</summary>
+    /// <summary>This node's name.</summary>
     string Self { get; }
 
-    /// <summary>True while this node is in an active epoch.</summary>
+    /// <summary>True while this node is in an active epoch, so that it can commit changes.</summary>
     bool IsActive { get; }
 
-    /// <summary>The engine says that this partition has quorum.</summary>
+    /// <summary>True if the cluster engine reports that this partition has quorum.</summary>
     bool IsQuorate { get; }
 
-    /// <summary>Nodes that are silent are fenced before their grants count as over.</summary>
+    /// <summary>True if an unresponsive node is fenced before its grant (its permission to be the active router) counts
+    /// as expired.</summary>
     bool IsFencingEnabled { get; }
 
-    /// <summary>Names of all nodes of the configuration, sorted.</summary>
+    /// <summary>The sorted names of all configured nodes.</summary>
     ValueList<string> Nodes { get; }
 
-    /// <summary>Nodes that may be promoted, in the policy engine's order, the best first.</summary>
+    /// <summary>Returns the nodes on which the resource may be promoted, in the scheduler's order of
+    /// preference.</summary>
     ValueList<string> OrderOf(string resource);
 
-    /// <summary>A resource runs on this node, as the committed state has it; of a promotable clone: it is promoted
-    /// here.</summary>
+    /// <summary>True if the committed state shows the resource running on this node or, for a promotable clone,
+    /// promoted on it.</summary>
     bool IsActiveHere(string resource);
 
-    /// <summary>An instance is promoted on this node, as the committed state has it.</summary>
+    /// <summary>True if the committed state shows an instance of the resource promoted on this node.</summary>
     bool IsPromotedHere(string resource);
 
-    /// <summary>An attribute of a node that is gone when the node leaves; null for none.</summary>
+    /// <summary>Returns a transient node attribute, which is cleared when the node leaves, or null if it is not
+    /// set.</summary>
     string? Attribute(string node, string name);
 
-    /// <summary>Sets an attribute of this node, or removes it (null); done once it is committed.</summary>
-    /// <returns>Empty, or why it is not.</returns>
+    /// <summary>Sets a transient attribute of this node, or removes it if the value is null. Completes when the change
+    /// is committed.</summary>
+    /// <returns>An error message, or empty on success.</returns>
     Task<string> SetAttribute(string name, string? value, CancellationToken cancel);
 
-    /// <summary>Says that this node became active by itself; done once it is committed.</summary>
-    /// <returns>Empty, or why it is not.</returns>
+    /// <summary>Records that this node became the active router through VRRP, without a promote action. Completes when
+    /// the change is committed.</summary>
+    /// <returns>An error message, or empty on success.</returns>
     Task<string> TakeRole(string resource, string reason, CancellationToken cancel);
 
-    /// <summary>Completes with the next change of what is known.</summary>
+    /// <summary>Returns a task that completes at the next change of the cluster state.</summary>
     Task NextChange(CancellationToken cancel);
 }

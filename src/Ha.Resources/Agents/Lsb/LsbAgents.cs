@@ -5,20 +5,20 @@ using Ha.Resources.Linux.Processes;
 
 namespace Ha.Resources.Agents.Lsb;
 
-/// <summary>Init scripts as resources. They know no parameters, no metadata, and answer status with codes of their own.
-/// Source: Linux Standard Base 5.0, core, "Init Script Actions".</summary>
-/// <param name="folder">Where they are, such as /etc/init.d.</param>
-/// <param name="journal">What is under way, for the program that comes after this one; null for nobody.</param>
-/// <param name="log">Takes what scripts complain of while they run; null for nobody.</param>
-/// <param name="groups">Where their processes are; null for nowhere of their own.</param>
+/// <summary>Runs LSB init scripts as resources. They have no parameters or metadata, and their status action uses its
+/// own exit codes. Source: Linux Standard Base 5.0, Core, "Init Script Actions".</summary>
+/// <param name="folder">The directory of the scripts, such as /etc/init.d.</param>
+/// <param name="journal">Records running operations for the next daemon process; may be null.</param>
+/// <param name="log">Receives the scripts' standard error; may be null.</param>
+/// <param name="groups">The resources' cgroups; null if cgroups are not used.</param>
 public sealed class LsbAgents(
     string folder, OperationJournal? journal = null, Action<LogLevel, string>? log = null,
     ResourceGroups? groups = null) : IResourceAgents
 {
-    /// <summary>Where init scripts are on most systems.</summary>
+    /// <summary>The directory of the init scripts on most systems.</summary>
     public const string DefaultFolder = "/etc/init.d";
 
-    /// <summary>True where there is a script of this name.</summary>
+    /// <summary>True if a usable init script with this name exists.</summary>
     public bool Has(string type) => AgentPaths.Find(folder, type).Error.Length == 0;
 
     /// <inheritdoc/>
@@ -47,7 +47,7 @@ public sealed class LsbAgents(
             ["PATH"] = "/sbin:/bin:/usr/sbin:/usr/bin",
             ["LC_ALL"] = "C",
             ["HOME"] = "/root",
-            // Some scripts hand over to systemd otherwise, which would wait for nobody.
+            // Without this variable, some scripts delegate to systemctl instead of managing the service themselves.
             ["SYSTEMCTL_SKIP_REDIRECT"] = "1",
         };
         if (journal is not null)
@@ -73,13 +73,13 @@ public sealed class LsbAgents(
         return groups?.Ends(request, result) ?? result;
     }
 
-    /// <summary>An exit code of an init script as an OCF agent would say it: pure. For everything but status the two
-    /// agree from 0 to 7.</summary>
+    /// <summary>Converts an init script's exit code to an OCF exit code. For all actions except status, codes 0 to 7
+    /// have the same meaning in both.</summary>
     internal static int CodeOf(string action, int exitCode) => action == "status"
         ? exitCode switch
         {
             0 => 0,
-            // Dead with a file of its process number, dead with a lock file, not running.
+            // LSB status codes: 1 is dead with a PID file, 2 is dead with a lock file, and 3 is not running.
             1 or 2 or 3 => 7,
             _ => 1,
         }

@@ -4,14 +4,14 @@ using Ha.Resources.Linux.Processes;
 
 namespace Ha.Resources.Agents.Metadata;
 
-/// <summary>What the agents of this host say of themselves.</summary>
+/// <summary>Fetches the metadata of the agents installed on this host.</summary>
 /// <param name="ocfRoot">OCF_ROOT.</param>
-/// <param name="fenceFolder">Where fence agents are.</param>
-/// <param name="initFolder">Where init scripts are.</param>
-/// <param name="runFolder">/run: how systemd is reached.</param>
+/// <param name="fenceFolder">The directory of the fence agents.</param>
+/// <param name="initFolder">The directory of the init scripts.</param>
+/// <param name="runFolder">/run, which contains systemd's sockets.</param>
 public sealed class AgentDescriptions(string ocfRoot, string fenceFolder, string initFolder, string runFolder)
 {
-    /// <summary>How long an agent may think about itself.</summary>
+    /// <summary>The default timeout for fetching an agent's metadata.</summary>
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(10);
 
     private static readonly Dictionary<string, string> s_environment = new(StringComparer.Ordinal)
@@ -20,13 +20,12 @@ public sealed class AgentDescriptions(string ocfRoot, string fenceFolder, string
         ["LC_ALL"] = "C",
     };
 
-    /// <summary>What the agents of class ha say of themselves; null for a name that none has.</summary>
+    /// <summary>Returns the metadata of a built-in agent (class <c>ha</c>), or null if there is no such
+    /// agent.</summary>
     public Func<AgentName, AgentMetadata?> BuiltIn { get; init; } = _ => null;
 
-    /// <summary>The metadata of one agent. Never fails but by being cancelled.</summary>
-    /// <param name="agent">The agent.</param>
-    /// <param name="timeout">It is killed then.</param>
-    /// <param name="cancel">Ends the waiting.</param>
+    /// <summary>Fetches one agent's metadata. Errors are reported in the result; only cancellation throws.</summary>
+    /// <param name="timeout">The time after which the agent is killed.</param>
     public async Task<AgentDescription> Of(AgentName agent, TimeSpan timeout, CancellationToken cancel) =>
         agent.Class switch
         {
@@ -122,21 +121,20 @@ public sealed class AgentDescriptions(string ocfRoot, string fenceFolder, string
         : new AgentDescription.Unreadable(error);
 }
 
-/// <summary>What came of asking an agent what it is: a closed family.</summary>
+/// <summary>The result of fetching an agent's metadata.</summary>
 public abstract record AgentDescription
 {
     private AgentDescription()
     {
     }
 
-    /// <summary>It said so.</summary>
-    /// <param name="Metadata">What it said.</param>
-    /// <param name="Warnings">What is not well with it on this host, a sentence each.</param>
+    /// <summary>The metadata was read successfully.</summary>
+    /// <param name="Warnings">Problems with the agent on this host, one sentence each.</param>
     public sealed record Known(AgentMetadata Metadata, ValueList<string> Warnings = default) : AgentDescription;
 
-    /// <summary>It is not on this host.</summary>
+    /// <summary>The agent is not installed on this host.</summary>
     public sealed record Absent(string Reason) : AgentDescription;
 
-    /// <summary>It is here, and did not say anything that can be read.</summary>
+    /// <summary>The agent is installed, but its metadata could not be obtained or parsed.</summary>
     public sealed record Unreadable(string Reason) : AgentDescription;
 }

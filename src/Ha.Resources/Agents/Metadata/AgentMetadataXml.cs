@@ -5,12 +5,12 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Agents.Metadata;
 
-/// <summary>Reads what an agent says of itself. Document types are skipped and entities are not looked up, so nothing
-/// outside of the text is read and nothing grows. Sources: OCF resource agent API 1.1 (ra-api-1.1.rng), and the fence
-/// agents' additions to it.</summary>
+/// <summary>Parses an agent's metadata XML. DTDs are ignored and entities are not resolved, which prevents external
+/// entity and entity expansion attacks. Sources: OCF resource agent API 1.1 (ra-api-1.1.rng), and the fence agents'
+/// extensions to it.</summary>
 public static class AgentMetadataXml
 {
-    /// <summary>Longest text that is read: the longest agent known has 13 KB.</summary>
+    /// <summary>The maximum length of a metadata document. The largest known one is 13 KB.</summary>
     public const int MaxCharacters = 1024 * 1024;
 
     private const int MaxDepth = 16;
@@ -27,8 +27,8 @@ public static class AgentMetadataXml
         IgnoreProcessingInstructions = true,
     };
 
-    /// <summary>Reads it.</summary>
-    /// <returns>False, with the reason, for anything else. Throws nothing.</returns>
+    /// <summary>Parses a metadata document.</summary>
+    /// <returns>False, with an error message, if it is invalid. Never throws.</returns>
     public static bool TryRead(AgentName agent, string text, out AgentMetadata? metadata, out string error)
     {
         metadata = null;
@@ -89,7 +89,7 @@ public static class AgentMetadataXml
         return "";
     }
 
-    /// <summary>What was read so far.</summary>
+    /// <summary>Accumulates the parameters and actions while the document is parsed.</summary>
     private sealed class Draft(AgentName agent)
     {
         private readonly List<AgentParameter> _parameters = [];
@@ -150,7 +150,8 @@ public static class AgentMetadataXml
 
         private void Begin(XmlReader reader, string name)
         {
-            // A fence agent's new parameter names the one that it stands for.
+            // In fence agent metadata, a new parameter names the parameter that it replaces in its "obsoletes"
+            // attribute.
             if (reader.GetAttribute("obsoletes") is { Length: > 0 } old)
             {
                 _replacedBy[old] = name;
@@ -178,7 +179,8 @@ public static class AgentMetadataXml
 
         private static bool IsTrue(string? text) => text is "1" or "true" or "yes";
 
-        // Agents write 20s, 20, 500ms; what cannot be read is no advice.
+        // Parses durations such as 20s, 20 or 500ms. An unparsable value is ignored, because these values are only
+        // recommendations.
         private static TimeSpan? Span(string? text)
         {
             if (string.IsNullOrEmpty(text))

@@ -2,15 +2,16 @@ using System.Text.RegularExpressions;
 
 namespace Ha.Resources.Agents.Metadata;
 
-/// <summary>Agents find the helper commands by their PATH, where ours are the first; a few have the whole path of
-/// Pacemaker's in their text (storage-mon: /usr/sbin/attrd_updater), and call nothing where that is missing.</summary>
+/// <summary>Detects agents that call Pacemaker's helper commands by a path that does not exist. Most agents use PATH,
+/// where the daemon's replacements come first, but a few hard-code Pacemaker's location (storage-mon calls
+/// /usr/sbin/attrd_updater).</summary>
 internal static partial class ToolPaths
 {
     private const int MostCharacters = 1 << 20;
 
-    /// <summary>A sentence for each command that an agent would not find.</summary>
-    /// <param name="agent">Path of the agent.</param>
-    /// <param name="isThere">Is there such a file?</param>
+    /// <summary>Returns a warning for each hard-coded helper command that is missing.</summary>
+    /// <param name="agent">The agent's path.</param>
+    /// <param name="isThere">Tests whether a file exists.</param>
     public static IReadOnlyList<string> Missing(string agent, Func<string, bool> isThere)
     {
         try
@@ -23,7 +24,8 @@ internal static partial class ToolPaths
         }
     }
 
-    /// <summary>The same for its text.</summary>
+    /// <summary>Returns a warning for each missing helper command that is hard-coded in the given agent
+    /// source.</summary>
     public static IReadOnlyList<string> MissingIn(string text, Func<string, bool> isThere) =>
     [
         .. Whole().Matches(text).Select(match => match.Groups[1].Value).Distinct(StringComparer.Ordinal)

@@ -1,14 +1,14 @@
 namespace Ha.Resources.Agents.Ocf;
 
-/// <summary>Folders that agents expect to be there.</summary>
+/// <summary>Creates the directories that OCF agents expect to exist.</summary>
 public static class AgentFolders
 {
     private const UnixFileMode Mode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
         | UnixFileMode.GroupRead | UnixFileMode.GroupExecute | UnixFileMode.OtherRead | UnixFileMode.OtherExecute;
 
-    /// <summary>Makes the folder of agents' run-time files (HA_RSCTMP).</summary>
+    /// <summary>Creates the directory for the agents' runtime files (HA_RSCTMP).</summary>
     /// <param name="runFolder">/run.</param>
-    /// <returns>Empty, or why it could not be made.</returns>
+    /// <returns>An error message, or empty on success.</returns>
     public static string Make(string runFolder)
     {
         try

@@ -8,21 +8,22 @@ using Ha.Resources.Linux.Processes;
 
 namespace Ha.Resources.Agents.Ocf;
 
-/// <summary>OCF resource agents, as their packages ship them. Source: OCF resource agent API 1.1, and the variables
-/// that
-/// Pacemaker adds.</summary>
+/// <summary>Runs standard OCF resource agents. Source: OCF resource agent API 1.1, and the variables that Pacemaker
+/// adds.</summary>
 /// <param name="root">OCF_ROOT, such as /usr/lib/ocf.</param>
-/// <param name="toolFolder">Folder of the helper commands that agents call; first on their PATH.</param>
-/// <param name="toolVariables">What those commands need to find the node on this host; empty where all is usual.</param>
-/// <param name="journal">What is under way, for the program that comes after this one; null for nobody.</param>
-/// <param name="log">Takes what agents say while they run; null for nobody.</param>
-/// <param name="groups">Where their processes are; null for nowhere of their own.</param>
+/// <param name="toolFolder">The directory of the helper commands such as crm_attribute. It comes first in the agents'
+/// PATH.</param>
+/// <param name="toolVariables">Environment variables that the helper commands need to find the daemon; empty if the
+/// defaults apply.</param>
+/// <param name="journal">Records running operations for the next daemon process; may be null.</param>
+/// <param name="log">Receives the agents' standard error; may be null.</param>
+/// <param name="groups">The resources' cgroups; null if cgroups are not used.</param>
 public sealed partial class OcfAgents(
     string root, string toolFolder, ValueMap<string> toolVariables = default, OperationJournal? journal = null,
     Action<LogLevel, string>? log = null, ResourceGroups? groups = null)
     : IResourceAgents
 {
-    /// <summary>Where agents are on most systems.</summary>
+    /// <summary>OCF_ROOT on most systems.</summary>
     public const string DefaultRoot = "/usr/lib/ocf";
 
     private const string SystemPath = "/sbin:/bin:/usr/sbin:/usr/bin";
@@ -55,7 +56,8 @@ public sealed partial class OcfAgents(
         return groups?.Ends(request, result) ?? result;
     }
 
-    /// <summary>What an agent is told in its environment. Everything else of ours is kept from it.</summary>
+    /// <summary>Builds an agent's environment, which inherits nothing from the daemon's. Returns an error message if a
+    /// parameter is invalid, otherwise empty.</summary>
     internal string Variables(AgentRequest request, out Dictionary<string, string> environment)
     {
         environment = new Dictionary<string, string>(StringComparer.Ordinal)

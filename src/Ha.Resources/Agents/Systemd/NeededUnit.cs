@@ -1,18 +1,18 @@
 namespace Ha.Resources.Agents.Systemd;
 
-/// <summary>A unit of systemd that our program cannot do without. Nobody starts it again when it dies: its own unit
-/// file may not say so, and <c>Requires=</c> counts only while ours starts.</summary>
-/// <param name="unit">Its name.</param>
-/// <param name="runFolder">/run, or a stand-in for it.</param>
+/// <summary>Restarts a systemd unit that the daemon depends on. systemd may not do so itself: the unit may have no
+/// <c>Restart=</c> setting, and <c>Requires=</c> starts it only when the daemon's unit starts.</summary>
+/// <param name="unit">The unit's name.</param>
+/// <param name="runFolder">/run, or a substitute for it.</param>
 public sealed class NeededUnit(string unit, string runFolder = SystemdBus.DefaultRunFolder)
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(5);
 
-    /// <summary>Looks after it until our program ends.</summary>
-    /// <param name="isMissed">True while our program cannot do without it, and seems to have to.</param>
-    /// <param name="interval">How often that is asked.</param>
-    /// <param name="say">Takes what was done.</param>
-    /// <param name="end">Ends it.</param>
+    /// <summary>Periodically restarts the unit if it is down, until the daemon exits.</summary>
+    /// <param name="isMissed">Returns true while the daemon needs the unit and the unit appears to be down.</param>
+    /// <param name="interval">How often to check.</param>
+    /// <param name="say">Logs what was done.</param>
+    /// <param name="end">Ends the loop when it completes.</param>
     public async Task Keep(Func<bool> isMissed, TimeSpan interval, Action<string> say, Task end)
     {
         using var timer = new PeriodicTimer(interval);
@@ -25,8 +25,8 @@ public sealed class NeededUnit(string unit, string runFolder = SystemdBus.Defaul
         }
     }
 
-    /// <summary>Starts it where it is down.</summary>
-    /// <returns>What was done, as a sentence; empty for nothing.</returns>
+    /// <summary>Starts the unit if it is inactive or has failed.</summary>
+    /// <returns>A log message that describes what was done, or empty if nothing was.</returns>
     public async Task<string> Ensure()
     {
         using var bus = new SystemdBus(runFolder);

@@ -2,37 +2,38 @@ using Ha.Resources.Linux.Dbus;
 
 namespace Ha.Resources.Agents.Systemd;
 
-/// <summary>What systemd is about to do with the unit that this program runs in.</summary>
+/// <summary>The job that systemd has queued for the daemon's own unit.</summary>
 public enum OwnUnitJob
 {
-    /// <summary>systemd did not answer in time: not known.</summary>
+    /// <summary>systemd did not respond in time.</summary>
     Unknown,
 
-    /// <summary>systemd does not run here, or the program runs in none of its units.</summary>
+    /// <summary>systemd is not running, or the daemon does not run in a systemd unit.</summary>
     NoSystemd,
 
-    /// <summary>No job that ends us.</summary>
+    /// <summary>There is no job that stops the daemon.</summary>
     None,
 
-    /// <summary>We end, and stay so: <c>systemctl stop</c>, or the host shuts down.</summary>
+    /// <summary>The daemon is being stopped, by <c>systemctl stop</c> or a host shutdown.</summary>
     Stop,
 
-    /// <summary>We end, and begin again at once: <c>systemctl restart</c>, also of what our unit needs.</summary>
+    /// <summary>The daemon is being restarted, by <c>systemctl restart</c> of its own unit or of a unit that it
+    /// requires.</summary>
     Restart,
 }
 
-/// <summary>The unit of systemd that this program runs in.</summary>
+/// <summary>Queries systemd about the unit in which the daemon runs.</summary>
 public static class OwnUnit
 {
-    /// <summary>How long systemd may take for the answer: who is to end asks, and has no time to lose.</summary>
+    /// <summary>The query timeout. It is short because the daemon makes this query while it is shutting down.</summary>
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(1);
 
-    /// <summary>Which job systemd has for our own unit now. Ask it after SIGTERM has come: the job is there before.
-    /// </summary>
-    /// <param name="runFolder">/run, or a stand-in for it.</param>
-    /// <param name="needed">A unit without which we are nobody: when it ends, too, we stop, whatever comes then; null for
-    /// none.</param>
-    /// <returns>Within a second.</returns>
+    /// <summary>Returns the current job of the daemon's own unit. Call this after receiving SIGTERM, because systemd
+    /// creates the job before it sends the signal.</summary>
+    /// <param name="runFolder">/run, or a substitute for it.</param>
+    /// <param name="needed">A unit that the daemon cannot work without, or null. If it is also being stopped or
+    /// restarted, a restart is reported as a stop.</param>
+    /// <returns>The kind of job, within one second.</returns>
     public static async Task<OwnUnitJob> Job(string runFolder = SystemdBus.DefaultRunFolder, string? needed = null)
     {
         using var bus = new SystemdBus(runFolder);

@@ -3,16 +3,17 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Agents.Systemd;
 
-/// <summary>Units of systemd as resources. Each operation asks for a job and follows it by signals; a connection that
-/// breaks (systemd executes itself anew, a bus restarts) is made again within the operation's time, and the unit's
-/// state is read anew, so that nothing rests on a signal that was missed.</summary>
-/// <param name="runFolder">/run, or a stand-in for it.</param>
+/// <summary>Runs systemd units as resources. Each operation submits a job and tracks it through D-Bus signals. If the
+/// connection breaks, as it does when systemd re-executes or the bus restarts, the agent reconnects within the
+/// operation's timeout and rereads the unit's state, so missed signals do no harm.</summary>
+/// <param name="runFolder">/run, or a substitute for it.</param>
 public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunFolder) : IResourceAgents, IDisposable
 {
-    /// <summary>Jobs that one operation may ask for: more than one only after a lost connection.</summary>
+    /// <summary>The maximum number of jobs that one operation may submit. More than one is normally needed only after a
+    /// lost connection.</summary>
     private const int MaxJobs = 8;
 
-    /// <summary>How often a unit is looked at although no signal came.</summary>
+    /// <summary>How often a unit's state is reread when no signal arrives.</summary>
     private static readonly TimeSpan s_lookInterval = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan s_retryDelay = TimeSpan.FromMilliseconds(100);
@@ -20,12 +21,12 @@ public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunFolder)
     private readonly SystemdBus _bus = new(runFolder);
     private readonly UnitWatch _watch = new();
 
-    /// <summary>Whether a person has taken the cluster's hands off a resource: then looking at it changes nothing. By
-    /// default so for all.</summary>
+    /// <summary>Returns true if a resource is unmanaged or in maintenance mode, in which case a probe must have no side
+    /// effects. By default all resources count as unmanaged.</summary>
     public Func<string, bool> IsUnmanaged { get; init; } = _ => true;
 
-    /// <summary>Told the resource of a unit that changed its state though nobody here asked for it: look at it. Called
-    /// on a thread that must not wait.</summary>
+    /// <summary>Called with a resource's ID when its unit changes state unexpectedly, so that a monitor runs
+    /// immediately. It must not block.</summary>
     public Action<string> Happened
     {
         set => _watch.Happened = value;
@@ -79,11 +80,9 @@ public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunFolder)
         };
     }
 
-    /// <summary>What a person should change so that a unit is the cluster's alone, a sentence each; nothing where
-    /// systemd does not say in time.</summary>
-    /// <param name="type">The unit, as in the agent's name.</param>
-    /// <param name="timeout">How long systemd may take.</param>
-    /// <param name="cancel">Ends the waiting.</param>
+    /// <summary>Returns advice on what to change so that only the cluster controls a unit, one sentence per problem.
+    /// Returns none if systemd does not respond in time.</summary>
+    /// <param name="type">The unit's name as written in the agent name.</param>
     public async Task<ValueList<string>> Advice(string type, TimeSpan timeout, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -120,10 +119,10 @@ public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunFolder)
         }
     }
 
-    /// <summary>Closes the connection.</summary>
+    /// <summary>Closes the connection to systemd.</summary>
     public void Dispose() => _bus.Dispose();
 
-    // One connection after the other, until there is an answer or the time is over.
+    // Retries on new connections until the operation has a result or times out.
     private static async Task<UnitStep.Answer?> Follow(UnitRun run, CancellationToken limit)
     {
         while (!limit.IsCancellationRequested)

@@ -3,13 +3,12 @@ using Ha.Resources.Linux.Dbus;
 
 namespace Ha.Resources.Agents.Systemd;
 
-/// <summary>systemd's manager over the bus: what we ask of it, and nothing else. Its private socket comes first: it
-/// needs no message bus, which may be restarted, and which ends early when the host shuts down. Source:
-/// org.freedesktop.systemd1(5).</summary>
+/// <summary>A minimal D-Bus client for the systemd manager. It prefers systemd's private socket to the system bus,
+/// which can be restarted and which stops early during a host shutdown. Source: org.freedesktop.systemd1(5).</summary>
 /// <param name="runFolder">/run.</param>
 internal sealed class SystemdBus(string runFolder) : IDisposable
 {
-    /// <summary>Where run-time state is.</summary>
+    /// <summary>The default directory for runtime state, which contains systemd's sockets.</summary>
     public const string DefaultRunFolder = "/run";
 
     private const string Name = "org.freedesktop.systemd1";
@@ -20,8 +19,8 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
     private const string PropertiesInterface = "org.freedesktop.DBus.Properties";
     private const string BusInterface = "org.freedesktop.DBus";
 
-    /// <summary>How long opening a connection may take. systemd answers in milliseconds, or when it has read its files
-    /// or executed itself anew: then a new connection is the surer way.</summary>
+    /// <summary>The timeout for opening a connection. systemd responds within milliseconds unless it is reloading or
+    /// re-executing, and in those cases a new connection is more reliable than waiting.</summary>
     private static readonly TimeSpan s_openTimeout = TimeSpan.FromSeconds(2);
 
     private readonly SemaphoreSlim _reloading = new(1, 1);
@@ -32,13 +31,13 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
 
     private string BusSocket => Path.Combine(runFolder, "dbus/system_bus_socket");
 
-    /// <summary>True where systemd runs, or is about to.</summary>
+    /// <summary>True if systemd is running on this host or is starting.</summary>
     public bool IsThere => Directory.Exists(Path.Combine(runFolder, "systemd/system"))
         || File.Exists(PrivateSocket) || File.Exists(BusSocket);
 
-    /// <summary>The connection; a new one when the one before broke. One is opened for all who wait, in a time of its
-    /// own: nobody waits for as long as another operation may take.</summary>
-    /// <returns>The connection, or why there is none: ask again.</returns>
+    /// <summary>Returns the shared connection, reconnecting if it has broken. Concurrent callers share one connection
+    /// attempt, which has its own timeout so that it does not depend on any caller's operation timeout.</summary>
+    /// <returns>The connection, or null and an error message, after which the caller may retry.</returns>
     public async Task<(DbusConnection? Connection, string Error)> Connect(CancellationToken cancel)
     {
         Task<(DbusConnection? Connection, string Error)> opening;
@@ -64,27 +63,27 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
         }
     }
 
-    /// <summary>The object of a unit. systemd gives one for a unit that does not exist, too.</summary>
+    /// <summary>Loads a unit and returns its object path. systemd returns a path even for a unit that does not
+    /// exist.</summary>
     public async Task<UnitReply<string>> Load(DbusConnection connection, string unit, CancellationToken cancel) =>
         PathIn(await connection.Call(
             Name, ManagerPath, ManagerInterface, "LoadUnit", [DbusValue.Of(unit)], cancel).ConfigureAwait(false));
 
-    /// <summary>The object of a unit that systemd already knows; refused for another.</summary>
+    /// <summary>Returns the object path of a unit that is already loaded, or an error for any other unit.</summary>
     public async Task<UnitReply<string>> Find(DbusConnection connection, string unit, CancellationToken cancel) =>
         PathIn(await connection.Call(
             Name, ManagerPath, ManagerInterface, "GetUnit", [DbusValue.Of(unit)], cancel).ConfigureAwait(false));
 
-    /// <summary>The object of the unit that a process belongs to; refused for one that belongs to none.</summary>
+    /// <summary>Returns the object path of the unit that contains a process, or an error if there is none.</summary>
     public async Task<UnitReply<string>> FindByProcess(
         DbusConnection connection, int process, CancellationToken cancel) =>
         PathIn(await connection.Call(
             Name, ManagerPath, ManagerInterface, "GetUnitByPID", [DbusValue.Of((uint)process)], cancel)
             .ConfigureAwait(false));
 
-    /// <summary>What kind of job a unit has: start, stop, restart, ...; empty for none.</summary>
-    /// <param name="connection">From <see cref="Connect"/>.</param>
-    /// <param name="path">The unit's object.</param>
-    /// <param name="cancel">Ends the waiting.</param>
+    /// <summary>Returns the type of a unit's current job, such as start, stop or restart, or empty if it has
+    /// none.</summary>
+    /// <param name="path">The unit's object path.</param>
     public async Task<UnitReply<string>> JobKind(DbusConnection connection, string path, CancellationToken cancel)
     {
         switch (await AllOf(connection, path, UnitInterface, cancel).ConfigureAwait(false))
@@ -96,7 +95,7 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
                     return new UnitReply<string>.Answered("");
                 }
 
-                // A job that ended meanwhile is none.
+                // An error here means that the job has finished in the meantime, which counts as no job.
                 return await AllOf(connection, job.Value, JobInterface, cancel).ConfigureAwait(false) switch
                 {
                     UnitReply<Dictionary<string, DbusValue>>.Answered all =>
@@ -113,11 +112,9 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
         }
     }
 
-    /// <summary>How a unit is.</summary>
-    /// <param name="connection">From <see cref="Connect"/>.</param>
-    /// <param name="unit">Its name.</param>
-    /// <param name="path">Its object.</param>
-    /// <param name="cancel">Ends the waiting.</param>
+    /// <summary>Reads a unit's state.</summary>
+    /// <param name="unit">The unit's name.</param>
+    /// <param name="path">The unit's object path.</param>
     public async Task<UnitReply<UnitState>> Read(
         DbusConnection connection, string unit, string path, CancellationToken cancel)
     {
@@ -137,14 +134,14 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
         }
     }
 
-    /// <summary>Folders in which systemd looks for units, the one that wins first; empty where it does not say.
-    /// </summary>
+    /// <summary>Returns systemd's unit search path in order of precedence, or an empty list if the query
+    /// fails.</summary>
     public async Task<ValueList<string>> Folders(DbusConnection connection, CancellationToken cancel) =>
         await AllOf(connection, ManagerPath, ManagerInterface, cancel).ConfigureAwait(false)
             is UnitReply<Dictionary<string, DbusValue>>.Answered all ? TextsOf(all.Value, "UnitPath") : [];
 
-    /// <summary>True for a service that is "active" without a program: it does nothing, or runs one that does nothing
-    /// and ends.</summary>
+    /// <summary>True if the unit is a service that stays active without running anything: a oneshot with
+    /// RemainAfterExit whose ExecStart is absent or only runs <c>true</c>.</summary>
     public async Task<bool> IsEmpty(DbusConnection connection, string unit, string path, CancellationToken cancel) =>
         unit.EndsWith(".service", StringComparison.Ordinal)
         && await AllOf(connection, path, UnitNames.InterfaceOf(unit), cancel).ConfigureAwait(false)
@@ -155,23 +152,17 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
         && commands.Items.All(command => command is DbusValue.Structure { Fields: [DbusValue.Text program, ..] }
             && Path.GetFileName(program.Value) == "true");
 
-    /// <summary>Asks for a job, and gives its object.</summary>
-    /// <param name="connection">From <see cref="Connect"/>.</param>
-    /// <param name="method">StartUnit, StopUnit, RestartUnit, ReloadUnit.</param>
-    /// <param name="unit">Its name.</param>
-    /// <param name="mode">replace, or ignore-dependencies.</param>
-    /// <param name="cancel">Ends the waiting.</param>
+    /// <summary>Submits a job for a unit and returns the job's object path.</summary>
+    /// <param name="method">StartUnit, StopUnit, RestartUnit or ReloadUnit.</param>
+    /// <param name="mode">The job mode: "replace" or "ignore-dependencies".</param>
     public async Task<UnitReply<string>> Submit(
         DbusConnection connection, string method, string unit, string mode, CancellationToken cancel) =>
         PathIn(await connection.Call(
             Name, ManagerPath, ManagerInterface, method, [DbusValue.Of(unit), DbusValue.Of(mode)], cancel)
             .ConfigureAwait(false));
 
-    /// <summary>Asks for a unit that lasts as long as the processes in it, and gives its job.</summary>
-    /// <param name="connection">From <see cref="Connect"/>.</param>
-    /// <param name="unit">Its name.</param>
-    /// <param name="properties">Pairs of name and value.</param>
-    /// <param name="cancel">Ends the waiting.</param>
+    /// <summary>Creates a transient scope unit and returns the object path of its start job.</summary>
+    /// <param name="properties">The scope's properties, as name and value pairs.</param>
     public async Task<UnitReply<string>> StartScope(
         DbusConnection connection, string unit, ValueList<DbusValue> properties, CancellationToken cancel) =>
         PathIn(await connection.Call(
@@ -182,13 +173,11 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
             ],
             cancel).ConfigureAwait(false));
 
-    /// <summary>systemd reads its files again, unless it has read this one meanwhile: units that start together need it
-    /// once, and where there are many units it takes seconds.</summary>
-    /// <param name="connection">From <see cref="Connect"/>.</param>
-    /// <param name="unit">The unit that the file adds to.</param>
-    /// <param name="path">Its object.</param>
-    /// <param name="file">The file.</param>
-    /// <param name="cancel">Ends the waiting.</param>
+    /// <summary>Runs a daemon-reload unless systemd has already loaded the given drop-in. Units that start together
+    /// thus share one reload, which takes seconds on a host with many units.</summary>
+    /// <param name="unit">The unit that the drop-in belongs to.</param>
+    /// <param name="path">The unit's object path.</param>
+    /// <param name="file">The drop-in's path.</param>
     public async Task<UnitReply<string>> ReloadFor(
         DbusConnection connection, string unit, string path, string file, CancellationToken cancel)
     {
@@ -215,12 +204,12 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
         }
     }
 
-    /// <summary>Signals about one unit: ends of its jobs, changes of its state.</summary>
+    /// <summary>Watches for a unit's JobRemoved and PropertiesChanged signals.</summary>
     public static DbusWatch Watch(DbusConnection connection, string unit, string path) => connection.Watch(signal =>
         (signal.Member == "JobRemoved" && signal.TextAt(2) == unit)
         || (signal.Member == "PropertiesChanged" && signal.Path == path));
 
-    /// <summary>The job and its result that a signal tells of; null where it tells of something else.</summary>
+    /// <summary>Returns the job path and result of a JobRemoved signal, or null for any other signal.</summary>
     public static (string Job, string Result)? JobOf(DbusMessage signal) =>
         signal is { Member: "JobRemoved" } && signal.TextAt(1) is { } job && signal.TextAt(3) is { } result
             ? (job, result)
@@ -230,7 +219,7 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
     {
         lock (_gate)
         {
-            // One that is still being opened closes itself.
+            // A connection that is still being opened is closed as soon as it opens.
             _ = _opening?.ContinueWith(
                 opened => opened.Result.Connection?.Dispose(), CancellationToken.None,
                 TaskContinuationOptions.OnlyOnRanToCompletion | TaskContinuationOptions.ExecuteSynchronously,
@@ -288,7 +277,8 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
         return await Subscribe(bus, BusSocket, cancel).ConfigureAwait(false);
     }
 
-    // To a direct connection systemd tells everything; the call matters where it would not, and shows that it answers.
+    // On a direct connection systemd sends all signals anyway. Subscribe is needed on the bus, and also verifies that
+    // systemd responds.
     private static async Task<(DbusConnection? Connection, string Error)> Subscribe(
         DbusConnection connection, string socket, CancellationToken cancel)
     {
@@ -363,7 +353,7 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
             ? texts.Items.OfType<DbusValue.Text>().Select(text => text.Value).ToValueList()
             : [];
 
-    // The states come into messages: whatever a stranger wrote there is made safe.
+    // The values end up in messages and come from outside the daemon, so they are sanitized.
     private static string TextOf(Dictionary<string, DbusValue> all, string name) =>
         all.GetValueOrDefault(name) is DbusValue.Text text ? SafeText.Of(text.Value) : "";
 

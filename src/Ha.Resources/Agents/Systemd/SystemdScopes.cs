@@ -3,42 +3,40 @@ using Ha.Resources.Linux.Dbus;
 
 namespace Ha.Resources.Agents.Systemd;
 
-/// <summary>Scopes: units of systemd for processes that others have started. Source: systemd.scope(5).</summary>
-/// <param name="runFolder">/run, or a stand-in for it.</param>
+/// <summary>Creates systemd scopes, which are units for processes that systemd did not start itself. Source:
+/// systemd.scope(5).</summary>
+/// <param name="runFolder">/run, or a substitute for it.</param>
 internal sealed class SystemdScopes(string runFolder) : IDisposable
 {
-    /// <summary>The slice that they are in, with the services of the host.</summary>
+    /// <summary>The slice in which the scopes are created, which is the same as for the host's services.</summary>
     public const string Slice = "system.slice";
 
-    /// <summary>systemd takes some milliseconds, or is busy with its own affairs.</summary>
+    /// <summary>The timeout for creating a scope. It takes a few milliseconds unless systemd is busy.</summary>
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(2);
 
-    /// <summary>The scope of the same name that has just become empty goes by itself; if nobody says so, ask again.
-    /// </summary>
+    /// <summary>The retry interval while an old, empty scope with the same name still exists. systemd removes that
+    /// scope by itself, but the signal for it may not arrive.</summary>
     private static readonly TimeSpan s_askInterval = TimeSpan.FromMilliseconds(20);
 
     private static readonly DbusValue[] s_none = [];
 
     private readonly SystemdBus _bus = new(runFolder);
 
-    /// <summary>systemd runs here.</summary>
+    /// <summary>True if systemd is running on this host.</summary>
     public bool IsThere => _bus.IsThere;
 
-    /// <summary>Makes a scope with a process in it, and waits until the process is in it. To be called on a thread that
-    /// may wait.</summary>
-    /// <param name="unit">Its name.</param>
-    /// <param name="resource">What it is for.</param>
-    /// <param name="process">The process.</param>
-    /// <param name="limits">What all in it may use.</param>
-    /// <param name="timeout">How long that may take at most.</param>
-    /// <returns>False where systemd made none in time.</returns>
+    /// <summary>Creates a scope for a process, and blocks until the process is in it.</summary>
+    /// <param name="unit">The scope's name.</param>
+    /// <param name="resource">The resource ID, for the scope's description.</param>
+    /// <param name="limits">The memory and task limits of the scope.</param>
+    /// <returns>False if systemd did not create the scope in time.</returns>
     public bool Make(string unit, string resource, int process, ResourceLimits limits, TimeSpan timeout)
     {
         using var limit = new CancellationTokenSource(timeout < s_limit ? timeout : s_limit);
         return Make(unit, PropertiesOf(resource, process, limits), limit.Token).GetAwaiter().GetResult();
     }
 
-    /// <summary>Closes the connection. The scopes stay.</summary>
+    /// <summary>Closes the connection to systemd. Existing scopes are unaffected.</summary>
     public void Dispose() => _bus.Dispose();
 
     private async Task<bool> Make(string unit, ValueList<DbusValue> properties, CancellationToken limit)
@@ -51,7 +49,8 @@ internal sealed class SystemdScopes(string runFolder) : IDisposable
                 return false;
             }
 
-            // systemd tells all properties of a new scope, several times, before it says that the scope is there.
+            // Skip decoding PropertiesChanged: systemd sends all properties of a new scope several times before it
+            // reports the job as done.
             connection.UnreadSignal = "PropertiesChanged";
             using var watch = connection.Watch(signal => signal.Member switch
             {
@@ -94,8 +93,8 @@ internal sealed class SystemdScopes(string runFolder) : IDisposable
         return false;
     }
 
-    // The host's shutdown ends it after our program, which has moved or stopped by then what it can, and before all
-    // that our program needs, too. Groups in it are ours.
+    // At host shutdown, the scope is stopped after the daemon, which first moves or stops the resource, and before the
+    // targets that the daemon depends on. Delegate lets the daemon create child cgroups in the scope.
     private static ValueList<DbusValue> PropertiesOf(string resource, int process, ResourceLimits limits) =>
     [
         Property("PIDs", new DbusValue.Array("u", [DbusValue.Of((uint)process)])),

@@ -2,20 +2,20 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Agents.Systemd;
 
-/// <summary>A unit, and what may start it beside the cluster.</summary>
-/// <param name="Unit">The unit.</param>
-/// <param name="Triggers">Sockets, timers and paths that start it.</param>
-/// <param name="Starters">Units that want it.</param>
-/// <param name="IsEmpty">It is "active" without running anything.</param>
+/// <summary>A unit together with the other units that could start it outside the cluster's control.</summary>
+/// <param name="Triggers">The socket, timer and path units that activate it.</param>
+/// <param name="Starters">The units that want or require it.</param>
+/// <param name="IsEmpty">True if it stays active without running anything.</param>
 internal sealed record UnitSurroundings(
     UnitState Unit, ValueList<UnitState> Triggers, ValueList<UnitState> Starters, bool IsEmpty);
 
-/// <summary>What keeps a unit from being the cluster's alone, and what helps: pure.</summary>
+/// <summary>Pure checks for systemd settings that keep the cluster from controlling a unit exclusively, with advice on
+/// how to fix them.</summary>
 internal static class UnitAdvice
 {
     private const string PostgresInstance = "postgresql@";
 
-    /// <summary>One sentence for each thing that a person should change.</summary>
+    /// <summary>Returns one sentence for each setting that the administrator should change.</summary>
     public static ValueList<string> Of(UnitSurroundings around)
     {
         var unit = around.Unit;
@@ -35,7 +35,8 @@ internal static class UnitAdvice
                 + $"systemctl disable --now {trigger.Name}");
         }
 
-        // A link that a generator makes at each boot comes back; the unit it hangs on decides.
+        // A generator recreates its "enabled-runtime" link at each boot, so the advice is to disable the unit that the
+        // link is attached to.
         var starters = around.Starters.Where(IsEnabled).ToList();
         if (unit.FileState == "enabled" || (unit.FileState == "enabled-runtime" && around.Starters.IsEmpty))
         {
@@ -64,7 +65,7 @@ internal static class UnitAdvice
         _ => "when a file changes",
     };
 
-    // Debian's own switch for one instance of several.
+    // On Debian, a single PostgreSQL instance can also be disabled through its start.conf.
     private static string OrPostgres(string unit) =>
         unit.StartsWith(PostgresInstance, StringComparison.Ordinal)
         && Short(unit)[PostgresInstance.Length..].Split('-', 2) is [var version, var cluster]

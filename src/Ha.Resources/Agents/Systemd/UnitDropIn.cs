@@ -1,26 +1,26 @@
 namespace Ha.Resources.Agents.Systemd;
 
-/// <summary>What the cluster adds to a unit while it runs it: when the host shuts down, systemd stops the unit after
-/// our program, which moves or stops it first; and systemd does not restart it behind the cluster's back. The file is
-/// under /run, so a reboot takes it away.</summary>
+/// <summary>The systemd drop-in that the cluster adds to a unit while running it. It makes systemd stop the unit after
+/// the daemon at host shutdown, so that the daemon can move or stop the unit first, and it disables systemd's automatic
+/// restarts. The file is under /run, so a reboot removes it.</summary>
 internal static class UnitDropIn
 {
-    /// <summary>Unit of our own program.</summary>
+    /// <summary>The name of the daemon's own unit.</summary>
     public const string OwnUnit = "ha.service";
 
     private const string FileName = "50-ha-cluster.conf";
 
-    /// <summary>Where the file is.</summary>
+    /// <summary>Returns the path of a unit's drop-in file.</summary>
     public static string PathOf(string runFolder, string unit) =>
         Path.Combine(runFolder, "systemd/system", unit + ".d", FileName);
 
-    /// <summary>What is in it.</summary>
+    /// <summary>Returns the contents of a unit's drop-in file.</summary>
     public static string TextOf(string unit) =>
         $"# Written by ha while the cluster runs this unit; it goes by itself.\n[Unit]\nBefore={OwnUnit}\n"
         + (unit.EndsWith(".service", StringComparison.Ordinal) ? "[Service]\nRestart=no\n" : "");
 
-    /// <summary>Writes it where it is not there yet.</summary>
-    /// <returns>Empty, or why it could not be written.</returns>
+    /// <summary>Writes the drop-in unless it already exists with the right contents.</summary>
+    /// <returns>A warning if it could not be written, otherwise empty.</returns>
     public static string Write(string runFolder, string unit)
     {
         var path = PathOf(runFolder, unit);
@@ -40,7 +40,7 @@ internal static class UnitDropIn
         }
     }
 
-    /// <summary>Takes it away. What systemd has loaded of it stays until it loads the unit again.</summary>
+    /// <summary>Deletes the drop-in. Its settings stay in effect until systemd reloads the unit.</summary>
     public static void Remove(string runFolder, string unit)
     {
         var path = PathOf(runFolder, unit);
@@ -55,7 +55,7 @@ internal static class UnitDropIn
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // It says nothing wrong about a unit that is stopped, and the next start writes it again.
+            // A leftover drop-in is harmless for a stopped unit, and the next start needs the same file anyway.
         }
     }
 }

@@ -3,16 +3,17 @@ using Ha.Resources.Linux.Dbus;
 
 namespace Ha.Resources.Agents.Systemd;
 
-/// <summary>A unit by any of its names.</summary>
+/// <summary>Resolves a unit name or alias to the unit's primary name.</summary>
 internal static class UnitLookup
 {
-    /// <summary>Files that are longer are no units.</summary>
+    /// <summary>Larger files are not searched, because they cannot be unit files.</summary>
     private const int MaxFileBytes = 64 * 1024;
 
-    /// <summary>A unit's own name and its object. Under an alias systemd tells nothing of its jobs; and it knows an
-    /// alias only while the unit is enabled, which a unit of the cluster is not: then the unit files say whose it is.
-    /// </summary>
-    /// <returns>As <see cref="SystemdBus.Load"/>, the name that was given where there is no unit of it.</returns>
+    /// <summary>Returns a unit's primary name and object path. The primary name is needed because systemd does not
+    /// report jobs under an alias. systemd resolves an alias only while the unit is enabled, which cluster units are
+    /// not, so the unit files are searched as a fallback.</summary>
+    /// <returns>The same as <see cref="SystemdBus.Load"/>, with the given name unchanged if no such unit
+    /// exists.</returns>
     public static async Task<UnitReply<(string Name, string Path)>> Find(
         SystemdBus bus, DbusConnection connection, string unit, CancellationToken cancel)
     {
@@ -42,7 +43,8 @@ internal static class UnitLookup
         };
     }
 
-    /// <summary>The unit whose file says Alias= with this name; the name itself where there is none.</summary>
+    /// <summary>Returns the unit whose file declares the name in <c>Alias=</c>, or the name itself if there is
+    /// none.</summary>
     internal static string OwnerOf(string alias, ValueList<string> folders)
     {
         try

@@ -1,44 +1,45 @@
 namespace Ha.Resources.Agents.Systemd;
 
-/// <summary>How far an operation on a unit is: a closed family.</summary>
+/// <summary>The state of the systemd job for an operation on a unit.</summary>
 internal abstract record UnitProgress
 {
     private UnitProgress()
     {
     }
 
-    /// <summary>Nothing was asked for, or what was asked for may have been lost.</summary>
+    /// <summary>No job has been submitted, or the submitted job may have been lost with the connection.</summary>
     public sealed record Fresh : UnitProgress;
 
-    /// <summary>A job is under way.</summary>
+    /// <summary>The job has been submitted and has not finished.</summary>
     public sealed record Asked(string Job) : UnitProgress;
 
-    /// <summary>The job ended.</summary>
-    /// <param name="Result">done, canceled, timeout, failed, dependency, skipped, ...: systemd's words.</param>
+    /// <summary>The job has finished.</summary>
+    /// <param name="Result">systemd's job result: done, canceled, timeout, failed, dependency, skipped and so
+    /// on.</param>
     public sealed record Ended(string Result) : UnitProgress;
 }
 
-/// <summary>What to do next for an operation on a unit: a closed family.</summary>
+/// <summary>The next step of an operation on a systemd unit.</summary>
 internal abstract record UnitStep
 {
     private UnitStep()
     {
     }
 
-    /// <summary>It is done: exit code of the OCF kind, and the reason.</summary>
+    /// <summary>The operation is complete, with this OCF exit code and exit reason.</summary>
     public sealed record Answer(int ExitCode, string Reason) : UnitStep;
 
-    /// <summary>Ask systemd for a job.</summary>
+    /// <summary>Submit a job to systemd.</summary>
     /// <param name="Method">StartUnit, StopUnit, RestartUnit or ReloadUnit.</param>
     public sealed record Submit(string Method) : UnitStep;
 
-    /// <summary>It is still in progress: look again when something happens.</summary>
+    /// <summary>The operation is still in progress. Reread the unit's state at the next signal.</summary>
     public sealed record Wait : UnitStep;
 }
 
-/// <summary>What a unit's state means for an operation of the cluster: pure. A unit that is on its way (activating,
-/// deactivating, reloading) is neither running nor stopped, and is waited for. Sources: org.freedesktop.systemd1(5);
-/// OCF exit codes.</summary>
+/// <summary>Pure logic that maps a systemd unit's state to the next step of a resource operation. A unit in a
+/// transitional state (activating, deactivating, reloading) counts as neither running nor stopped, and the operation
+/// waits for it. Sources: org.freedesktop.systemd1(5); OCF exit codes.</summary>
 internal static class UnitMachine
 {
     private const int Success = 0;
@@ -49,10 +50,10 @@ internal static class UnitMachine
 
     private static readonly UnitStep s_wait = new UnitStep.Wait();
 
-    /// <summary>What comes next.</summary>
-    /// <param name="action">monitor, status, start, stop, restart, reload, validate-all.</param>
-    /// <param name="unit">As it is now.</param>
-    /// <param name="progress">What was asked of systemd so far.</param>
+    /// <summary>Returns the next step of an operation.</summary>
+    /// <param name="action">monitor, status, start, stop, restart, reload or validate-all.</param>
+    /// <param name="unit">The unit's current state.</param>
+    /// <param name="progress">The state of the operation's job.</param>
     public static UnitStep Next(string action, UnitState unit, UnitProgress progress) => action switch
     {
         "monitor" or "status" => Look(unit),
@@ -62,11 +63,12 @@ internal static class UnitMachine
         _ => new UnitStep.Answer(Unimplemented, $"a unit of systemd has no action {SafeText.Of(action)}"),
     };
 
-    /// <summary>What is known when the time is over: null where that is nothing good.</summary>
+    /// <summary>Returns success if an operation other than stop timed out only because the unit is reloading. Otherwise
+    /// returns null, and the operation counts as timed out.</summary>
     public static UnitStep.Answer? WhenLate(string action, UnitState unit) =>
         action != "stop" && unit.Active is "reloading" or "refreshing" ? new UnitStep.Answer(Success, "") : null;
 
-    /// <summary>A unit in words: state, and what holds it.</summary>
+    /// <summary>Describes a unit for messages: its state, result and main process.</summary>
     public static string Show(UnitState unit) =>
         $"{unit.Name} is {unit.Active}"
         + (unit.Sub.Length > 0 && unit.Sub != unit.Active ? $" ({unit.Sub})" : "")

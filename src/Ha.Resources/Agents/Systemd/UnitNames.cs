@@ -2,15 +2,15 @@ using System.Text.RegularExpressions;
 
 namespace Ha.Resources.Agents.Systemd;
 
-/// <summary>Names of units. Source: systemd.unit(5).</summary>
+/// <summary>Validates and completes systemd unit names. Source: systemd.unit(5).</summary>
 internal static partial class UnitNames
 {
     private const int MaxLength = 255;
 
     private static readonly string[] s_endings = [".service", ".socket", ".mount", ".timer", ".path", ".target"];
 
-    /// <summary>The unit that an agent's name means: with .service where there is no ending; null where it cannot be a
-    /// unit's name.</summary>
+    /// <summary>Returns the unit name for an agent type, appending ".service" if it has no known suffix. Returns null
+    /// if the name is invalid.</summary>
     public static string? Of(string type)
     {
         var name = s_endings.Any(ending => type.EndsWith(ending, StringComparison.Ordinal)) ? type : type + ".service";
@@ -19,7 +19,7 @@ internal static partial class UnitNames
             : null;
     }
 
-    /// <summary>The interface of a unit's own kind; empty where there is none that we know.</summary>
+    /// <summary>Returns the type-specific D-Bus interface of a unit, or empty if none is known.</summary>
     public static string InterfaceOf(string unit) => System.IO.Path.GetExtension(unit) switch
     {
         ".service" => "org.freedesktop.systemd1.Service",

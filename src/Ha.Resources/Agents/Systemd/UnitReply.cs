@@ -1,19 +1,19 @@
 namespace Ha.Resources.Agents.Systemd;
 
-/// <summary>What came of asking systemd: a closed family.</summary>
-/// <typeparam name="T">What was asked for.</typeparam>
+/// <summary>The outcome of a request to systemd.</summary>
+/// <typeparam name="T">The type of the requested value.</typeparam>
 internal abstract record UnitReply<T>
 {
     private UnitReply()
     {
     }
 
-    /// <summary>The answer.</summary>
+    /// <summary>The request succeeded.</summary>
     public sealed record Answered(T Value) : UnitReply<T>;
 
-    /// <summary>systemd refused.</summary>
+    /// <summary>systemd returned an error.</summary>
     public sealed record Refused(string Name, string Text) : UnitReply<T>;
 
-    /// <summary>Nobody answered: ask again.</summary>
+    /// <summary>No reply arrived, and the request should be retried.</summary>
     public sealed record Lost(string Reason) : UnitReply<T>;
 }

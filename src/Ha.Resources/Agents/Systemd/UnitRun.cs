@@ -2,17 +2,18 @@ using Ha.Resources.Linux.Dbus;
 
 namespace Ha.Resources.Agents.Systemd;
 
-/// <summary>One operation on one unit, carried out: asks, waits, and does what <see cref="UnitMachine"/> says.</summary>
-/// <param name="bus">systemd.</param>
+/// <summary>Executes one operation on one systemd unit: reads the unit's state, submits jobs and waits, as
+/// <see cref="UnitMachine"/> directs.</summary>
 /// <param name="runFolder">/run.</param>
-/// <param name="action">start, stop, monitor, ...</param>
-/// <param name="named">The unit by the name that the cluster has for it.</param>
-/// <param name="isToStay">The cluster wants it stopped here where it finds it stopped.</param>
-/// <param name="limit">The operation's time.</param>
+/// <param name="action">The action, such as start, stop or monitor.</param>
+/// <param name="named">The unit's name in the cluster configuration, which may be an alias.</param>
+/// <param name="isToStay">True if a unit that is found stopped must stay stopped, so that its trigger units are stopped
+/// too.</param>
+/// <param name="limit">Canceled when the operation times out.</param>
 internal sealed class UnitRun(
     SystemdBus bus, string runFolder, string action, string named, bool isToStay, CancellationToken limit)
 {
-    // Its own name, once systemd has told it.
+    // The configured name at first, and the unit's primary name once that has been resolved.
     private string _unit = named;
     private string _note = "";
     private string _trouble = "systemd did not answer";
@@ -20,16 +21,18 @@ internal sealed class UnitRun(
     private bool _isPastOrder;
     private int _jobs;
 
-    /// <summary>The unit's object, once systemd has told it; empty before.</summary>
+    /// <summary>The unit's D-Bus object path; empty until it has been resolved.</summary>
     public string Path { get; private set; } = "";
 
-    /// <summary>What the operation waits for, in words.</summary>
+    /// <summary>A description of what the operation is waiting for, used in timeout messages.</summary>
     public string Situation => _last is null ? _trouble : UnitMachine.Show(_last);
 
-    /// <summary>What is known when the time is over; null for nothing good.</summary>
+    /// <summary>Returns the result to report if the operation times out in the current state, or null if it counts as a
+    /// timeout.</summary>
     public UnitStep.Answer? WhenLate() => _last is null ? null : UnitMachine.WhenLate(action, _last);
 
-    /// <summary>Goes on until there is an answer, or the connection breaks, or the time is over (null).</summary>
+    /// <summary>Runs the operation over one connection. Returns null if the connection breaks or the operation times
+    /// out before there is a result.</summary>
     public async Task<UnitStep.Answer?> OnOneConnection(TimeSpan lookInterval, int maxJobs)
     {
         var (connection, error) = await bus.Connect(limit).ConfigureAwait(false);
@@ -39,7 +42,7 @@ internal sealed class UnitRun(
             return null;
         }
 
-        // Before systemd loads it: then it need not read its files again.
+        // Write the drop-in before systemd loads the unit, which avoids a daemon-reload.
         Add();
         switch (await UnitLookup.Find(bus, connection, _unit, limit).ConfigureAwait(false))
         {
@@ -81,9 +84,10 @@ internal sealed class UnitRun(
         }
     }
 
-    // A socket, a timer or a path would start beside the cluster what is to be stopped here: it stops with the unit.
-    // One that is enabled starts with it, since some programs need their sockets. What the cluster runs itself is its
-    // own affair. Dependencies are left out: the unit's own job follows, and our own unit may be on its way down.
+    // Stops or starts the unit's triggers (socket, timer and path units) with it. Left running, they would restart a
+    // unit that the cluster has stopped. Enabled triggers are started with the unit, because some services need their
+    // sockets. Triggers that are cluster resources themselves are skipped. Dependencies are ignored, because the unit's
+    // own job follows and ha.service may be stopping.
     private async Task TakeTriggersAlong(DbusConnection connection, string method)
     {
         foreach (var trigger in _last!.Triggers.Where(one => !File.Exists(UnitDropIn.PathOf(runFolder, one))))
@@ -123,7 +127,8 @@ internal sealed class UnitRun(
                     return null;
             }
 
-            // A job that is gone, and whose end nobody told: the state says what it did.
+            // If the job is gone but its JobRemoved signal was missed, treat it as done and let the unit's state decide
+            // the result.
             if (progress is UnitProgress.Asked && !_last!.HasJob)
             {
                 progress = AfterSignals(watch, progress) is UnitProgress.Ended ended ? ended : new UnitProgress.Ended("done");
@@ -159,7 +164,8 @@ internal sealed class UnitRun(
         return null;
     }
 
-    // Our own unit may begin to stop after the job was asked for: then the job waits for us, and is asked for anew.
+    // ha.service may begin to stop after the stop job was submitted. The job then waits for the daemon to exit, so it
+    // is resubmitted without dependencies.
     private async Task<UnitProgress> AfterWait(DbusConnection connection, UnitProgress progress) =>
         progress is UnitProgress.Asked && action == "stop" && !_isPastOrder
             && await OwnUnitStops(connection).ConfigureAwait(false)
@@ -195,7 +201,7 @@ internal sealed class UnitRun(
         }
     }
 
-    // systemd may have had the unit loaded before the file was there.
+    // Runs a daemon-reload if systemd loaded the unit before the drop-in was written.
     private async Task<UnitStep.Answer?> LoadDropIn(DbusConnection connection, string path)
     {
         var file = UnitDropIn.PathOf(runFolder, _unit);
@@ -217,7 +223,8 @@ internal sealed class UnitRun(
         return null;
     }
 
-    // While systemd stops our program, a stop in the order of the units would wait for us, and we for it.
+    // While ha.service is stopping, a normally ordered stop job would deadlock: the job waits for the daemon to exit,
+    // and the daemon waits for the job.
     private async Task<bool> OwnUnitStops(DbusConnection connection) =>
         await bus.Find(connection, UnitDropIn.OwnUnit, limit).ConfigureAwait(false) is UnitReply<string>.Answered own
         && await bus.Read(connection, UnitDropIn.OwnUnit, own.Value, limit).ConfigureAwait(false)
@@ -247,7 +254,8 @@ internal sealed class UnitRun(
         return answer is { ExitCode: 0, Reason: "" } ? answer with { Reason = _note } : answer;
     }
 
-    // Errors that pass by themselves (systemd reads its files again) lead to another try.
+    // Maps a D-Bus error to a result. Returns null for transient errors, such as during a systemd reload, so that the
+    // operation is retried.
     private UnitStep.Answer? OfRefusal(string name, string text)
     {
         switch (name[(name.LastIndexOf('.') + 1)..])

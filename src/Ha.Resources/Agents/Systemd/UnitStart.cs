@@ -2,19 +2,19 @@ using Ha.Resources.Linux.Processes;
 
 namespace Ha.Resources.Agents.Systemd;
 
-/// <summary>Our program as a service of this host: begun, and begun again at each boot.</summary>
+/// <summary>Enables and starts ha.service.</summary>
 public static class UnitStart
 {
     private const string Program = "/usr/bin/systemctl";
     private const string Unit = "ha.service";
 
-    /// <summary>The same by hand.</summary>
+    /// <summary>The equivalent shell command, for an administrator to run.</summary>
     public const string ByHand = "systemctl enable ha && systemctl restart ha";
 
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);
 
-    /// <summary>Begins it, or begins it anew with the files that are there now.</summary>
-    /// <returns>False where systemd does not run, or has no such unit.</returns>
+    /// <summary>Enables ha.service and restarts it, so that it reads the current configuration files.</summary>
+    /// <returns>False if systemd is not running or systemctl fails, such as when the unit does not exist.</returns>
     public static async Task<bool> Begin(CancellationToken cancel)
     {
         if (!Directory.Exists("/run/systemd/system") || !File.Exists(Program))

@@ -2,45 +2,49 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Agents.Systemd;
 
-/// <summary>What systemd says of a unit. The words are systemd's own.</summary>
+/// <summary>The properties of a systemd unit, with systemd's own values.</summary>
 internal sealed record UnitState
 {
-    /// <summary>Its own name, with the ending: not one of its aliases.</summary>
+    /// <summary>The unit's primary name (not an alias), including its suffix.</summary>
     public required string Name { get; init; }
 
-    /// <summary>stub, loaded, not-found, bad-setting, error, merged, masked.</summary>
+    /// <summary>The LoadState: stub, loaded, not-found, bad-setting, error, merged or masked.</summary>
     public required string Load { get; init; }
 
-    /// <summary>active, reloading, refreshing, inactive, failed, activating, deactivating, maintenance.</summary>
+    /// <summary>The ActiveState: active, reloading, refreshing, inactive, failed, activating, deactivating or
+    /// maintenance.</summary>
     public required string Active { get; init; }
 
-    /// <summary>running, exited, start, auto-restart, stop-sigterm, ... : depends on the kind of unit.</summary>
+    /// <summary>The SubState, which depends on the unit type: running, exited, start, auto-restart, stop-sigterm and so
+    /// on.</summary>
     public string Sub { get; init; } = "";
 
-    /// <summary>A job for it waits or runs.</summary>
+    /// <summary>True if a job for the unit is queued or running.</summary>
     public bool HasJob { get; init; }
 
-    /// <summary>enabled, disabled, static, masked, ...: whether systemd starts it by itself.</summary>
+    /// <summary>The UnitFileState, which shows whether systemd starts the unit at boot: enabled, disabled, static,
+    /// masked and so on.</summary>
     public string FileState { get; init; } = "";
 
-    /// <summary>Its conditions held when it was last to be started.</summary>
+    /// <summary>False if one of the unit's Condition checks failed at its last start attempt.</summary>
     public bool ConditionHeld { get; init; } = true;
 
-    /// <summary>Why it ended: success, exit-code, signal, timeout, ...; empty where that is not known.</summary>
+    /// <summary>The Result of the unit's last run: success, exit-code, signal, timeout and so on. Empty if
+    /// unknown.</summary>
     public string Result { get; init; } = "";
 
-    /// <summary>Its main process; 0 for none, or not known.</summary>
+    /// <summary>The MainPID; 0 if there is none or it is unknown.</summary>
     public uint MainProcess { get; init; }
 
-    /// <summary>Sockets, timers and paths that start it when something happens.</summary>
+    /// <summary>The socket, timer and path units that activate this unit (TriggeredBy).</summary>
     public ValueList<string> Triggers { get; init; }
 
-    /// <summary>Units that want or need it, and start it when they start.</summary>
+    /// <summary>The units that want or require this unit, and so start it when they start.</summary>
     public ValueList<string> WantedBy { get; init; }
 
-    /// <summary>Units that stop when it stops, since they are parts of it.</summary>
+    /// <summary>The units that are PartOf this unit, and so stop when it stops.</summary>
     public ValueList<string> Parts { get; init; }
 
-    /// <summary>Files that add to it.</summary>
+    /// <summary>The paths of the drop-in files that systemd has loaded for this unit.</summary>
     public ValueList<string> DropIns { get; init; }
 }

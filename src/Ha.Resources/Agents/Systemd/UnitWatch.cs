@@ -3,22 +3,21 @@ using Ha.Resources.Linux.Dbus;
 
 namespace Ha.Resources.Agents.Systemd;
 
-/// <summary>Hears of units that leave the state in which the cluster believes them. That is a reason to look, and no
-/// more: it tells once, and is asked anew when somebody has looked.</summary>
+/// <summary>Detects through D-Bus signals when a running unit stops being active. An event only triggers a monitor.
+/// Each watch fires once, and is set up again after a monitor has found the unit running.</summary>
 internal sealed class UnitWatch
 {
-    // By the path of the unit's object.
+    // Maps a unit's D-Bus object path to its resource ID.
     private readonly ConcurrentDictionary<string, string> _resources = new(StringComparer.Ordinal);
     private readonly Lock _gate = new();
     private DbusConnection? _connection;
 
-    /// <summary>Told the resource, on a thread that must not wait.</summary>
+    /// <summary>Called with the resource's ID when its unit stops being active. It must not block.</summary>
     public Action<string> Happened { get; set; } = _ => { };
 
-    /// <summary>Listens from now on.</summary>
-    /// <param name="resource">The resource.</param>
-    /// <param name="path">Its unit's object.</param>
-    /// <param name="connection">Where signals come.</param>
+    /// <summary>Starts watching a resource's unit.</summary>
+    /// <param name="path">The unit's object path.</param>
+    /// <param name="connection">The connection on which its signals arrive.</param>
     public void Watch(string resource, string path, DbusConnection connection)
     {
         _resources[path] = resource;
@@ -32,7 +31,7 @@ internal sealed class UnitWatch
         }
     }
 
-    /// <summary>What happens to it now is asked for.</summary>
+    /// <summary>Stops watching a resource, because the cluster is about to change its state deliberately.</summary>
     public void Forget(string resource)
     {
         foreach (var (path, _) in _resources.Where(pair => pair.Value == resource))
@@ -41,8 +40,8 @@ internal sealed class UnitWatch
         }
     }
 
-    // Signals are heard while they are read, so that none is lost when many come. When the connection ends, what
-    // happened since is not known: everything is looked at, which makes a new connection, too.
+    // Signals are handled in the watch's filter rather than queued, so that none is dropped in a burst. If the
+    // connection ends, events may be missed, so every watched resource is monitored, which also reconnects.
     private async Task Listen(DbusConnection connection)
     {
         using (var watch = connection.Watch(Hear))

@@ -5,14 +5,16 @@ using System.Net.Sockets;
 
 namespace Ha.Resources.Agents.Vip;
 
-/// <summary>Sends announcements: a burst at once, and again later for those who missed it.</summary>
+/// <summary>Announces a newly added IP address with gratuitous ARP or unsolicited neighbor advertisements: a burst at
+/// first, then repeats for hosts that missed it.</summary>
 internal static class AddressAnnouncer
 {
-    /// <summary>When, after the address came: five in the first moments, then for switches that learn late.</summary>
+    /// <summary>The send times in milliseconds after the address was added: an initial burst of five, then repeats for
+    /// switches that learn slowly.</summary>
     private static readonly int[] s_afterMs = [0, 5, 20, 100, 250, 1000, 5000, 30_000];
 
-    /// <summary>Announces until it is done or cancelled. Errors are no reason to fail: the address works without it.
-    /// </summary>
+    /// <summary>Sends the announcements until all are sent or the token is canceled. Errors are ignored, because the
+    /// address works without them.</summary>
     public static async Task Announce(IPAddress address, int device, PhysicalAddress card, CancellationToken cancel)
     {
         var isV6 = address.AddressFamily == AddressFamily.InterNetworkV6;
@@ -40,11 +42,11 @@ internal static class AddressAnnouncer
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException)
         {
-            // The link may be down, or the address gone again.
+            // The link may be down, or the address may have been removed again.
         }
     }
 
-    /// <summary>sockaddr_ll. Source: packet(7).</summary>
+    /// <summary>A link-layer socket address (sockaddr_ll). Source: packet(7).</summary>
     private sealed class PacketAddress(ushort type, int device, byte[] card) : EndPoint
     {
         private const int Bytes = 20;

@@ -5,9 +5,9 @@ using Ha.Resources.Linux.Rtnetlink;
 
 namespace Ha.Resources.Agents.Vip;
 
-/// <summary>Hears from the kernel when an address that a resource holds goes, or the link that it is on: a reason to
-/// look at the resource.</summary>
-/// <param name="happened">Told the resource, on a thread that must not wait.</param>
+/// <summary>Detects through netlink when an IP address held by a resource is removed or its link goes down, so that a
+/// monitor runs immediately.</summary>
+/// <param name="happened">Called with the resource's ID. It must not block.</param>
 public sealed class AddressWatch(Action<string> happened) : IDisposable
 {
     private readonly EventThread _thread = new("addresses");
@@ -15,14 +15,14 @@ public sealed class AddressWatch(Action<string> happened) : IDisposable
     private readonly Dictionary<string, (VrrpAddress Address, int Device)> _held = new(StringComparer.Ordinal);
     private KernelWatch? _kernel;
 
-    /// <summary>Told the addresses that resources hold, whenever they are others.</summary>
+    /// <summary>Called with all addresses that resources hold on this node, whenever that set changes.</summary>
     public Action<IReadOnlyCollection<IPAddress>> Holds { get; init; } = _ => { };
 
-    /// <summary>Told an address that a resource has just brought here.</summary>
+    /// <summary>Called with an address that a resource has just added to this node by starting.</summary>
     public Action<IPAddress> Came { get; init; } = _ => { };
 
-    /// <summary>An operation has ended: a resource with a parameter ip that runs is one that may hold an address.
-    /// </summary>
+    /// <summary>Updates the watched addresses after an operation has ended. Any running resource with an <c>ip</c>
+    /// parameter may hold that address.</summary>
     public void Ends(AgentRequest request, AgentResult result)
     {
         if (!IPAddress.TryParse(request.Parameters.GetValueOrDefault("ip"), out var address))
@@ -42,14 +42,15 @@ public sealed class AddressWatch(Action<string> happened) : IDisposable
         }
     }
 
-    /// <summary>Hears nothing any more.</summary>
+    /// <summary>Stops watching and closes the netlink socket.</summary>
     public void Dispose()
     {
         _thread.Dispose();
         _kernel?.Dispose();
     }
 
-    // What else has such a parameter opens a port, or greets: it has no address of its own.
+    // Watches the address only if it is assigned on this host. Other agents with an ip parameter, such as those that
+    // unblock a port or send ARP, hold no address.
     private bool Hold(string resource, IPAddress address)
     {
         lock (_gate)

@@ -4,9 +4,8 @@ using System.Net.NetworkInformation;
 
 namespace Ha.Resources.Agents.Vip;
 
-/// <summary>Frames that tell a network which card has an address. Sources: RFC 826 and RFC 5227 (ARP), RFC 4861,
-/// section
-/// 4.4 (neighbour advertisement).</summary>
+/// <summary>Encodes and decodes the Ethernet frames that announce which MAC address holds an IP address. Sources: RFC
+/// 826 and RFC 5227 (ARP), and RFC 4861, section 4.4 (neighbor advertisement).</summary>
 internal static class AnnouncementCodec
 {
     public const ushort ArpType = 0x0806;
@@ -23,26 +22,26 @@ internal static class AnnouncementCodec
     private const byte RequestOperation = 1;
     private const byte ReplyOperation = 2;
 
-    /// <summary>A gratuitous ARP request: sender and target are the address, so that nobody has a reason to answer.
-    /// </summary>
+    /// <summary>Builds a gratuitous ARP request. The sender and target IP are both the announced address, so no other
+    /// host should reply.</summary>
     public static byte[] GratuitousArp(IPAddress address, PhysicalAddress card) =>
         Arp(address, card, RequestOperation, namesTarget: false);
 
-    /// <summary>The same as a reply that names its card as sender and target: it is believed, too, and not even a host
-    /// that still has the address answers it. Source: own measurements; RFC 5227, section 3, has the reasons for the
-    /// request.</summary>
+    /// <summary>Builds a gratuitous ARP reply with the MAC address as both sender and target. Hosts accept it like a
+    /// request, and even a host that still has the address does not answer it. This behavior was measured; RFC 5227,
+    /// section 3, explains why requests are normally used.</summary>
     public static byte[] ArpReply(IPAddress address, PhysicalAddress card) =>
         Arp(address, card, ReplyOperation, namesTarget: true);
 
-    /// <summary>A request that names its card as target, too: for devices that ignore replies nobody asked
-    /// for.</summary>
+    /// <summary>Builds a gratuitous ARP request with the MAC address as the target too, for devices that ignore
+    /// unsolicited replies.</summary>
     public static byte[] ArpRequest(IPAddress address, PhysicalAddress card) =>
         Arp(address, card, RequestOperation, namesTarget: true);
 
-    /// <summary>An unsolicited neighbour advertisement to all nodes, with the override flag.</summary>
-    /// <param name="address">The address.</param>
-    /// <param name="card">The card that has it.</param>
-    /// <param name="isRouter">Who has it forwards packets: hosts drop a router that says it is none any more.</param>
+    /// <summary>Builds an unsolicited neighbor advertisement to all nodes, with the override flag set.</summary>
+    /// <param name="card">The MAC address of the interface that holds the address.</param>
+    /// <param name="isRouter">True to set the router flag. Hosts stop using a router whose advertisement lacks
+    /// it.</param>
     public static byte[] NeighbourAdvertisement(IPAddress address, PhysicalAddress card, bool isRouter = false)
     {
         var frame = new byte[EthernetBytes + Ipv6HeaderBytes + AdvertisementBytes];
@@ -67,8 +66,8 @@ internal static class AnnouncementCodec
         return frame;
     }
 
-    /// <summary>Reads an announcement, of either kind, from bytes that anyone on the network may have sent.</summary>
-    /// <returns>False, with the reason, for anything else. Throws nothing.</returns>
+    /// <summary>Decodes a gratuitous ARP or a neighbor advertisement from an untrusted frame.</summary>
+    /// <returns>False, with an error message, for any other or malformed frame. Never throws.</returns>
     public static bool TryDecode(
         ReadOnlySpan<byte> frame, out (IPAddress Address, PhysicalAddress Card) announcement, out string error)
     {
@@ -135,7 +134,7 @@ internal static class AnnouncementCodec
             return "it is no neighbour advertisement with a link-layer address";
         }
 
-        // Over a message with its checksum inside, the sum of a right one is nothing.
+        // The checksum over a valid message, including its checksum field, is zero.
         if (Checksum(packet[8..40], message) != 0)
         {
             return "its checksum is wrong";
@@ -145,7 +144,7 @@ internal static class AnnouncementCodec
         return "";
     }
 
-    // Over the pseudo-header (addresses, length, next header) and the message.
+    // Computes the ICMPv6 checksum over the pseudo-header (addresses, length, next header) and the message.
     private static ushort Checksum(ReadOnlySpan<byte> addresses, ReadOnlySpan<byte> message)
     {
         uint sum = (uint)message.Length + Icmpv6;

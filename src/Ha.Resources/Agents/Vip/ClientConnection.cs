@@ -4,16 +4,16 @@ using System.Net;
 
 namespace Ha.Resources.Agents.Vip;
 
-/// <summary>A client's connection with a server of this host.</summary>
-/// <param name="Local">The address that it came to, and the port.</param>
-/// <param name="Client">Where it is from.</param>
+/// <summary>An established TCP connection from a client to a server on this host.</summary>
+/// <param name="Local">The local address and port.</param>
+/// <param name="Client">The client's address and port.</param>
 public sealed record ClientConnection(IPEndPoint Local, IPEndPoint Client)
 {
     private const string Established = "01";
 
-    /// <summary>Those in one of the kernel's tables that came to one of these addresses.</summary>
-    /// <param name="lines">Lines of /proc/net/tcp or /proc/net/tcp6. Source: proc_net_tcp.txt of the kernel.</param>
-    /// <param name="addresses">The addresses.</param>
+    /// <summary>Returns the established connections in a kernel TCP table whose local address is one of the given
+    /// addresses.</summary>
+    /// <param name="lines">The lines of /proc/net/tcp or /proc/net/tcp6. Source: the kernel's proc_net_tcp.txt.</param>
     public static IEnumerable<ClientConnection> In(IEnumerable<string> lines, IReadOnlyCollection<IPAddress> addresses)
     {
         foreach (var line in lines)
@@ -26,7 +26,7 @@ public sealed record ClientConnection(IPEndPoint Local, IPEndPoint Client)
         }
     }
 
-    // Words of 32 bits as the machine has them, then the port.
+    // Parses ADDRESS:PORT in hexadecimal, where the address consists of 32-bit words in host byte order.
     private static IPEndPoint? PointOf(string text)
     {
         var colon = text.IndexOf(':', StringComparison.Ordinal);
@@ -48,7 +48,7 @@ public sealed record ClientConnection(IPEndPoint Local, IPEndPoint Client)
             BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(at / 2), word);
         }
 
-        // A server that listens for both sees IPv4 like this.
+        // A dual-stack socket shows IPv4 connections with IPv4-mapped IPv6 addresses.
         var address = new IPAddress(bytes);
         return new IPEndPoint(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address, port);
     }

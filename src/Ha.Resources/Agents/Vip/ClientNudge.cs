@@ -4,15 +4,16 @@ using System.Net.Sockets;
 
 namespace Ha.Resources.Agents.Vip;
 
-/// <summary>Makes a client find out at once that the server it talked to is gone: a segment that belongs to no place in
-/// its connection makes the client say where it is, and this host's kernel, which knows no such connection, ends it.
-/// Else the client would wait until it tries again by itself, seconds later.</summary>
+/// <summary>Sends "tickle ACKs" so that clients notice a failover immediately. The client answers the out-of-window ACK
+/// with an ACK of its own, and this host's kernel, which has no such connection, resets it. Otherwise the client would
+/// wait seconds for its next retransmission.</summary>
 public static class ClientNudge
 {
     private const int HeaderBytes = 20;
     private const byte Acknowledgement = 0x10;
 
-    /// <summary>Sends one. Errors are no reason to fail: the client finds out by itself.</summary>
+    /// <summary>Sends one tickle ACK. Errors are ignored, because the client eventually detects the broken connection
+    /// by itself.</summary>
     public static void Send(ClientConnection connection)
     {
         try
@@ -23,11 +24,12 @@ public static class ClientNudge
         }
         catch (SocketException)
         {
-            // The address is gone again, or there is no way to the client.
+            // The address has been removed again, or there is no route to the client.
         }
     }
 
-    /// <summary>The segment: an acknowledgement of nothing. Source: RFC 9293, 3.1 and 3.10.7.4.</summary>
+    /// <summary>Builds the TCP segment: an ACK whose sequence and acknowledgment numbers are 0. Source: RFC 9293,
+    /// sections 3.1 and 3.10.7.4.</summary>
     public static byte[] Encode(ClientConnection connection)
     {
         var segment = new byte[HeaderBytes];

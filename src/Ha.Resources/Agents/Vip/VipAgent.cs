@@ -10,16 +10,17 @@ using Ha.Resources.Linux.Rtnetlink;
 
 namespace Ha.Resources.Agents.Vip;
 
-/// <summary>A virtual IP address on an interface, by netlink: no child process, about ten microseconds. The address is
-/// leased: the kernel drops it by itself when our program is gone for longer than the lease, which is long enough for a
-/// restart.</summary>
-/// <param name="ringAddresses">Addresses that the nodes of the cluster speak from; null for not known.</param>
+/// <summary>The <c>ha:vip</c> agent, which manages a virtual IP through netlink, without a child process and in about
+/// ten microseconds. The address has a limited lifetime (a lease) that the daemon renews, so the kernel removes it if
+/// the daemon stays down. The lease is long enough to survive a daemon restart.</summary>
+/// <param name="ringAddresses">Returns the addresses that the nodes use for cluster communication; null if they are
+/// unknown.</param>
 public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses = null) : IResourceAgents, IDisposable
 {
-    /// <summary>How long the kernel keeps an address that nobody renews.</summary>
+    /// <summary>The time after which the kernel removes a virtual IP that has not been renewed.</summary>
     public static readonly TimeSpan Lease = TimeSpan.FromSeconds(120);
 
-    /// <summary>What it says of itself.</summary>
+    /// <summary>The agent's metadata: its parameters and actions.</summary>
     public static readonly AgentMetadata Metadata = new()
     {
         Agent = new AgentName("ha", null, "vip"),
@@ -39,7 +40,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         ],
     };
 
-    /// <summary>What the rest of the program knows of it.</summary>
+    /// <summary>Registers this agent with the daemon.</summary>
     public static readonly BuiltInAgent Registration = new()
     {
         Metadata = Metadata,
@@ -68,7 +69,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         return Task.FromResult(new AgentResult(status, code, reason, Stopwatch.GetElapsedTime(start)));
     }
 
-    /// <summary>Stops renewing; the addresses stay until their leases end.</summary>
+    /// <summary>Stops renewing the addresses. They stay assigned until their leases expire.</summary>
     public void Dispose()
     {
         lock (_gate)
@@ -123,7 +124,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         var own = forms.FirstOrDefault(form => VipChecks.IsHostsOwn(place, form, all));
         if (own is not null)
         {
-            // Nothing of ours is here, so there is nothing to stop.
+            // The address belongs to the host and not to the cluster, so a stop succeeds without removing it.
             Release(request.ResourceId);
             return (request.Action == "stop" ? 0 : 6,
                 $"{own.Address} is this host's own address, on {NameOf(own.Device)}: write one into parameter ip that no host has");
@@ -146,7 +147,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
 
         if (place.RingAddresses().Contains(place.Address))
         {
-            // Its node would be thrown out of the cluster.
+            // Taking over another node's cluster address would cut that node off from the cluster.
             return (6, $"{place.Address} is the address that a node of this cluster speaks from: write one into parameter ip that no host has");
         }
 
@@ -174,7 +175,8 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         return (0, "");
     }
 
-    // "Stopped" is said when the kernel's list has no form of the address any more, and not before.
+    // Reports success only after the kernel lists no remaining entry for the address, with any prefix length or
+    // interface.
     private (int Code, string Reason) Stop(
         AgentRequest request, VipPlace place, IReadOnlyList<AddressMessage> forms)
     {
@@ -211,7 +213,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             return (1, $"it is on {NameOf(forms[0].Device)}, and parameter nic names {SafeText.Of(request.Parameters["nic"])}");
         }
 
-        // After a restart of our program the address is still there: its lease goes on.
+        // After a daemon restart the address is still assigned, so adopt it and resume renewing its lease.
         var device = NameOf(found.Device);
         lock (_gate)
         {
@@ -249,7 +251,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         }
     }
 
-    // The device that the parameter names, or the one whose network the address is in.
+    // Returns the interface named by the nic parameter, or else the one whose subnet contains the address.
     private static (NetworkInterface? Device, int Prefix, string Error) DeviceFor(VipPlace place, string? name)
     {
         var most = place.Address.GetAddressBytes().Length * 8;
@@ -278,7 +280,8 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         NetworkInterface.GetAllNetworkInterfaces().FirstOrDefault(one => Netlink.IndexOf(one.Name) == device)?.Name
         ?? $"interface {device}";
 
-    // Without this the kernel takes the other addresses of a network away with the one that came first.
+    // Enables promote_secondaries first. Otherwise, removing a primary IPv4 address would also remove all secondary
+    // addresses in its subnet.
     private static int Remove(AddressMessage form)
     {
         LetOthersStay(NameOf(form.Device));
@@ -299,11 +302,12 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // In a container these may be read-only; the addresses of other resources come back by their monitors.
+            // /proc/sys may be read-only in a container. If other resources lose their addresses as a result, their
+            // monitors trigger recovery.
         }
     }
 
-    /// <summary>An address that is ours, with its lease.</summary>
+    /// <summary>A virtual IP that this node holds, with the timer that renews its lease.</summary>
     private sealed class Held : IDisposable
     {
         private readonly Lock _gate = new();
@@ -325,9 +329,10 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
 
         public CancellationToken Ended => _end.Token;
 
-        /// <summary>Sets it, in one form alone: what others left here for good would outlive our lease, and its route
-        /// would end with it.</summary>
-        /// <returns>0, or the kernel's error number.</returns>
+        /// <summary>Assigns the address, first removing any entries for it that are permanent or have another interface
+        /// or prefix length. A permanent entry would outlive the lease, and its route would expire with the
+        /// lease.</summary>
+        /// <returns>0 on success, otherwise an errno value.</returns>
         public int Take()
         {
             LetOthersStay(_name);
@@ -342,7 +347,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             return Set() is var result and not Netlink.Exists ? result : 0;
         }
 
-        // Whoever disposes waits for a renewal that is on its way: after a stop nothing may come back.
+        // The lock makes this wait for a renewal in progress, so that the address cannot reappear after a stop.
         public void Dispose()
         {
             lock (_gate)
@@ -352,7 +357,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             }
         }
 
-        // An address that somebody took away does not come back by renewal.
+        // Renews only an address that is still assigned, so that one that was removed externally is not added back.
         private void Renew()
         {
             lock (_gate)

@@ -4,23 +4,23 @@ using Ha.Resources.Linux.Rtnetlink;
 
 namespace Ha.Resources.Agents.Vip;
 
-/// <summary>Where a virtual IP is looked for.</summary>
-/// <param name="Address">The address, without a scope.</param>
-/// <param name="Device">Number of the interface that it belongs on; 0 when none is named.</param>
-/// <param name="Loopback">Number of the loopback interface.</param>
-/// <param name="RingAddresses">Addresses that the nodes of the cluster speak from.</param>
+/// <summary>Identifies a virtual IP and the interface that it belongs on.</summary>
+/// <param name="Address">The address, without a scope ID.</param>
+/// <param name="Device">The index of the configured interface; 0 if none is configured.</param>
+/// <param name="Loopback">The index of the loopback interface.</param>
+/// <param name="RingAddresses">Returns the addresses that the nodes use for cluster communication.</param>
 internal sealed record VipPlace(
     IPAddress Address, int Device, int Loopback, Func<IReadOnlyCollection<IPAddress>> RingAddresses);
 
-/// <summary>Which of a host's addresses a virtual IP concerns, and which of them are the host's own: those are never
-/// taken and never removed, whatever people wrote.</summary>
+/// <summary>Pure functions that determine which of a host's addresses belong to a virtual IP, and which are the host's
+/// own. The host's own addresses are never taken over or removed, whatever the configuration specifies.</summary>
 internal static class VipChecks
 {
-    /// <summary>Every form in which the address stands on this host: with each prefix length, on each interface. It
-    /// answers for all of them, so a stop ends all of them.</summary>
-    /// <remarks>Real servers behind a balancer have its address on their loopback, for good: that one is no concern of
-    /// ours unless it is named. A link-local address belongs to its interface: another one may have the same, and where
-    /// none is named only a leased one can be ours.</remarks>
+    /// <summary>Returns every entry for the address on this host, with any prefix length and on any interface. The host
+    /// responds on all of them, so a stop must remove them all.</summary>
+    /// <remarks>A load balancer's real servers keep its address permanently on their loopback interface, so loopback is
+    /// ignored unless it is the configured interface. A link-local address is specific to its interface, so other
+    /// interfaces are ignored; if none is configured, only entries with a lease match.</remarks>
     public static IReadOnlyList<AddressMessage> Forms(VipPlace place, IEnumerable<AddressMessage> all) =>
     [
         .. all.Where(one => one.Address.Equals(place.Address)
@@ -28,8 +28,8 @@ internal static class VipChecks
                 && (!place.Address.IsIPv6LinkLocal || (place.Device == 0 && !IsLasting(one)))))),
     ];
 
-    /// <summary>True for an address that this host has for itself: the ring speaks from it, or its interface has no
-    /// other one that stands there for good.</summary>
+    /// <summary>True if the entry is the host's own address: it is permanent, and is either used for cluster
+    /// communication or has no other permanent primary address of its kind on the interface.</summary>
     public static bool IsHostsOwn(VipPlace place, AddressMessage form, IEnumerable<AddressMessage> all) =>
         IsLasting(form)
         && (place.RingAddresses().Contains(form.Address)
@@ -38,11 +38,12 @@ internal static class VipChecks
                 && other.Address.IsIPv6LinkLocal == form.Address.IsIPv6LinkLocal
                 && IsLasting(other) && !other.IsSecondary));
 
-    /// <summary>True for what our program did not set: it leases, and never for longer.</summary>
+    /// <summary>True if the daemon cannot have added this entry, because its lifetime is unlimited or longer than the
+    /// daemon's lease.</summary>
     public static bool IsLasting(AddressMessage one) =>
         one.LeaseSeconds == 0 || one.LeaseSeconds > VipAgent.Lease.TotalSeconds;
 
-    /// <summary>The network that an address is in.</summary>
+    /// <summary>Returns the network that contains the address, for the given prefix length.</summary>
     public static IPNetwork NetworkOf(IPAddress address, int prefix)
     {
         var bytes = address.GetAddressBytes();
@@ -54,7 +55,8 @@ internal static class VipChecks
         return new IPNetwork(new IPAddress(bytes), prefix);
     }
 
-    /// <summary>The address alone: the kernel's list has no scopes.</summary>
+    /// <summary>Returns the address without its IPv6 scope ID, so that it can be compared with the kernel's address
+    /// list.</summary>
     public static IPAddress WithoutScope(IPAddress address) =>
         address.AddressFamily == AddressFamily.InterNetworkV6 ? new IPAddress(address.GetAddressBytes()) : address;
 }

@@ -3,11 +3,12 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Database.Workload;
 
-/// <summary>Judges a run: pure. What is acknowledged must be there, once, from a timeline that lasted; nobody is
-/// answered by a server that others have left; nobody sees less than was seen before.</summary>
+/// <summary>Pure checks of a failover test's history. Every acknowledged row must exist exactly once, from a timeline
+/// that survived; no former primary may acknowledge a write after its successor has; and no read may return less than
+/// was seen before.</summary>
 public static class WorkloadChecks
 {
-    /// <summary>The verdict.</summary>
+    /// <summary>Checks the history and returns the violations and statistics.</summary>
     public static WorkloadVerdict Judge(WorkloadHistory history)
     {
         var attempts = history.Attempts
@@ -68,7 +69,8 @@ public static class WorkloadChecks
             .Select(row => $"{Name(row.Writer, row.Number)} is there, and nobody wrote it"));
     }
 
-    // Whoever asked a server of a newer timeline, and was answered, has shown that the older one is over.
+    // Once a newer timeline has acknowledged a write, any later acknowledgment on an older timeline means that two
+    // primaries were active.
     private static ValueList<string> LateTimelines(List<WorkloadAttempt> acknowledged)
     {
         var begin = acknowledged
@@ -83,7 +85,8 @@ public static class WorkloadChecks
     private static (ValueList<string> Backward, ValueList<string> Early) BackwardReads(
         List<WorkloadAttempt> acknowledged, ValueList<WorkloadRead> reads)
     {
-        // What has been shown by a time, to each writer's number: acknowledgements and ends of reads, in their order.
+        // Collect the row numbers that clients have observed for each writer, through acknowledgments and completed
+        // reads, in time order.
         var shown = acknowledged
             .Select(attempt => (
                 attempt.EndedAt, attempt.Writer, Row: new Shown(attempt.Number, attempt.Number, attempt.Timeline)))
@@ -118,8 +121,8 @@ public static class WorkloadChecks
         return (Named(backward), Named(early));
     }
 
-    // The highest number of a writer that anybody was shown, the highest that was acknowledged, and the last timeline
-    // on which the first of these was seen.
+    // For one writer: the highest row number that any client observed, the highest that was acknowledged, and the
+    // latest timeline on which the highest observed number was seen.
     private readonly record struct Shown(int Number, int Acknowledged, int Timeline)
     {
         public Shown With(Shown other) => new(

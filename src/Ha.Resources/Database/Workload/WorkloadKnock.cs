@@ -3,11 +3,10 @@ using System.Net.Sockets;
 
 namespace Ha.Resources.Database.Workload;
 
-/// <summary>Waits until somebody is there. A kernel answers the first packet of a connection at once, however busy its
-/// host is: after the time that the way takes. Who gets no answer asks anew soon: the system's own second try comes a
-/// second later, and a client would measure that. Until one was answered, the way may be a long one.</summary>
-/// <param name="plan">What the run does.</param>
-/// <param name="time">The clock of the run.</param>
+/// <summary>Waits until a TCP port accepts connections, using short connection timeouts.</summary>
+/// <remarks>A kernel answers a SYN within one round trip, however busy its host is. An unanswered attempt is retried
+/// quickly, because the kernel's own SYN retransmission takes a second, which would inflate the measured failover time.
+/// Until the first success the round-trip time is unknown, so the timeout doubles on each retry.</remarks>
 internal sealed class WorkloadKnock(WorkloadPlan plan, TimeProvider time)
 {
     private static readonly TimeSpan s_shortest = TimeSpan.FromMilliseconds(30);
@@ -17,7 +16,7 @@ internal sealed class WorkloadKnock(WorkloadPlan plan, TimeProvider time)
     private TimeSpan _patience = s_shortest;
     private volatile bool _isAnswered;
 
-    /// <summary>Reads "host" or "host:port".</summary>
+    /// <summary>Parses "host" or "host:port", using the given port as the default.</summary>
     public static (string Host, int Port) PlaceOf(string text, int port)
     {
         var colon = text.LastIndexOf(':');
@@ -26,12 +25,12 @@ internal sealed class WorkloadKnock(WorkloadPlan plan, TimeProvider time)
                 ? (text[..colon], own) : (text, port);
     }
 
-    /// <summary>Returns once the host's kernel takes connections at the port.</summary>
+    /// <summary>Waits until the host accepts a TCP connection on the port.</summary>
     public async Task At((string Host, int Port) host, CancellationToken cancel)
     {
         while (!await Once(host).WaitAsync(cancel).ConfigureAwait(false))
         {
-            // Nobody has the address now, or the packet went to who had it before.
+            // Retry: no node holds the virtual IP at the moment, or the packet went to its previous holder.
         }
     }
 

@@ -3,26 +3,27 @@ using Ha.Resources.Linux.Processes;
 
 namespace Ha.Resources.Linux.Cgroups;
 
-/// <summary>A control group of the kernel: a folder that knows its processes, whatever they called (setsid) and whoever
-/// their parent is now. Source: the kernel's documentation of control groups, version 2.</summary>
+/// <summary>Operations on cgroups, each identified by its directory. A cgroup tracks its processes even if they call
+/// setsid or are reparented. Source: the kernel's cgroup v2 documentation.</summary>
 internal static class ControlGroup
 {
-    /// <summary>What was killed ends in this time, or hangs in the kernel.</summary>
+    /// <summary>A process that still exists this long after SIGKILL is considered stuck in the kernel.</summary>
     public static readonly TimeSpan KillLimit = TimeSpan.FromSeconds(2);
 
     private const int KillBit = 8;
 
-    // Where the groups are, and which of them that folder is; empty where there are none.
+    // The mount point of the cgroup v2 hierarchy and the cgroup that is mounted there. Both are empty if there is no
+    // such mount.
     private static readonly (string Folder, string Root) s_mount = FindMount();
 
-    /// <summary>The folder of the group that a process is in; empty where that is not known.</summary>
-    /// <param name="process">Its number, or self.</param>
+    /// <summary>Returns the directory of a process's cgroup, or empty if it cannot be determined.</summary>
+    /// <param name="process">A PID, or "self".</param>
     public static string Of(string process)
     {
         const string prefix = "0::";
         var path = Lines($"/proc/{process}/cgroup")
             .FirstOrDefault(line => line.StartsWith(prefix, StringComparison.Ordinal))?[prefix.Length..];
-        // Outside of what this host sees, or gone.
+        // Return empty for a cgroup that is outside this cgroup namespace or has been deleted.
         return s_mount.Folder.Length == 0 || path is null || path.Contains("/..", StringComparison.Ordinal)
             || path.EndsWith(" (deleted)", StringComparison.Ordinal)
             || !path.StartsWith(s_mount.Root, StringComparison.Ordinal)
@@ -30,8 +31,8 @@ internal static class ControlGroup
             : (s_mount.Folder + path[s_mount.Root.Length..]).TrimEnd('/');
     }
 
-    /// <summary>Makes a group where there is none.</summary>
-    /// <returns>False where this program may not.</returns>
+    /// <summary>Creates a cgroup if it does not exist.</summary>
+    /// <returns>False if the daemon cannot create it.</returns>
     public static bool TryMake(string folder)
     {
         try
@@ -44,7 +45,7 @@ internal static class ControlGroup
         }
     }
 
-    /// <summary>Takes a group away, and those in it. One with processes stays.</summary>
+    /// <summary>Removes a cgroup and its descendants. A cgroup that still has processes is left in place.</summary>
     public static void Remove(string folder)
     {
         try
@@ -56,18 +57,18 @@ internal static class ControlGroup
 
             if (Directory.Exists(folder))
             {
-                // Its files are the kernel's, and no reason to keep it.
+                // The interface files in a cgroup directory do not prevent rmdir.
                 Directory.Delete(folder);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // It went by itself, or somebody came.
+            // The cgroup has already been removed, or still contains a process.
         }
     }
 
-    /// <summary>Puts a process into it, and what that has started by now.</summary>
-    /// <returns>False where the group is gone, or the process.</returns>
+    /// <summary>Moves a process, and the descendants that it has already forked, into a cgroup.</summary>
+    /// <returns>False if the cgroup or the process no longer exists.</returns>
     public static bool TryEnter(string folder, int process)
     {
         if (!KernelFile.TryWrite(Path.Combine(folder, "cgroup.procs"), process.ToString(CultureInfo.InvariantCulture)))
@@ -75,7 +76,7 @@ internal static class ControlGroup
             return false;
         }
 
-        // Whoever is in it now starts others in it; what was started before the move is still outside.
+        // Children forked after the move inherit the cgroup, but those forked before it must be moved separately.
         foreach (var child in Lines($"/proc/{process}/task/{process}/children").SelectMany(line => line.Split(' ')))
         {
             if (int.TryParse(child, CultureInfo.InvariantCulture, out var number) && Of(child) != folder)
@@ -87,12 +88,11 @@ internal static class ControlGroup
         return true;
     }
 
-    /// <summary>True while a process is in it or in a group in it. A dead one that nobody has collected is none.
-    /// </summary>
+    /// <summary>True if the cgroup or one of its descendants contains a process. Zombies do not count.</summary>
     public static bool IsPopulated(string folder) =>
         Lines(Path.Combine(folder, "cgroup.events")).Contains("populated 1", StringComparer.Ordinal);
 
-    /// <summary>Its processes, and those of the groups in it.</summary>
+    /// <summary>Returns the processes in the cgroup and its descendants.</summary>
     public static IReadOnlyList<GroupProcess> Processes(string folder)
     {
         var all = new List<GroupProcess>();
@@ -100,7 +100,7 @@ internal static class ControlGroup
         return all;
     }
 
-    /// <summary>Ends everything in it at once, also what starts others meanwhile.</summary>
+    /// <summary>Kills all processes in the cgroup at once, including any that are being forked.</summary>
     public static void Kill(string folder)
     {
         if (KernelFile.TryWrite(Path.Combine(folder, "cgroup.kill"), "1"))
@@ -108,15 +108,15 @@ internal static class ControlGroup
             return;
         }
 
-        // A kernel before 5.14 ends them one by one.
+        // Kernels before 5.14 have no cgroup.kill, so signal the processes one by one.
         foreach (var process in Processes(folder))
         {
             _ = NativeProcess.SendSignal(process.Id, NativeProcess.Kill);
         }
     }
 
-    /// <summary>Those that were killed and do not end: they hang in the kernel, and hold what they hold. Waits for
-    /// those that are about to end, up to <see cref="KillLimit"/>.</summary>
+    /// <summary>Returns the processes that were killed but are stuck in the kernel, still holding their resources.
+    /// Waits up to <see cref="KillLimit"/> for dying processes to exit.</summary>
     public static IReadOnlyList<GroupProcess> Unending(string folder)
     {
         var start = TimeProvider.System.GetTimestamp();
@@ -125,39 +125,41 @@ internal static class ControlGroup
             var all = Processes(folder);
             var killed = all.Where(process =>
                 process.IsExiting || Lines($"/proc/{process.Id}/status").Any(IsKillPending)).ToList();
-            // Between the two a process is neither, for a moment.
+            // Require two clean scans in a row, because a killed process briefly has neither SIGKILL pending nor the
+            // exiting flag.
             calmLooks = killed.Count > 0 ? 0 : calmLooks + 1;
             if (all.Count == 0 || calmLooks == 2 || TimeProvider.System.GetElapsedTime(start) >= KillLimit)
             {
                 return killed;
             }
 
-            // The kernel does not tell when a process that is not our child is gone for good.
+            // Poll, because the kernel sends no notification when a process that is not the daemon's child has fully
+            // exited.
             Rest(1);
         }
     }
 
-    /// <summary>Sets a limit; null for none.</summary>
-    /// <returns>False where there is no controller that could hold it.</returns>
+    /// <summary>Writes a limit to a cgroup interface file. Does nothing if the limit is null.</summary>
+    /// <returns>False if the required controller is not available.</returns>
     public static bool TryLimit(string folder, string file, long? limit) =>
         limit is not { } number
         || KernelFile.TryWrite(Path.Combine(folder, file), number.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>The groups in it.</summary>
+    /// <summary>Returns the directories of the child cgroups.</summary>
     public static IEnumerable<string> Inner(string folder) =>
         Directory.Exists(folder) ? Directory.EnumerateDirectories(folder) : [];
 
-    /// <summary>The lines of a file of the kernel; none where it is gone.</summary>
+    /// <summary>Returns the lines of a kernel file, or none if the file does not exist.</summary>
     public static IReadOnlyList<string> Lines(string path) =>
         KernelFile.Read(path).Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
-    // SigPnd and ShdPnd are the signals that were sent and have not come yet.
+    // SigPnd and ShdPnd in /proc/PID/status are the masks of pending signals for the thread and for the process.
     private static bool IsKillPending(string line) =>
         line.Split(":\t", 2) is ["SigPnd" or "ShdPnd", var bits]
         && ulong.TryParse(bits, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var signals)
         && (signals >> KillBit & 1) == 1;
 
-    /// <summary>Has this thread wait.</summary>
+    /// <summary>Blocks the calling thread for the given time.</summary>
     public static unsafe void Rest(int lengthMs) => _ = NativeProcess.Poll(null, 0, lengthMs);
 
     private static void Collect(string folder, List<GroupProcess> all)
@@ -176,10 +178,11 @@ internal static class ControlGroup
         }
     }
 
-    // Fields of a line: number, parent, device, root, folder, options..., -, kind, ... Source: proc_pid_mountinfo(5).
+    // The fields of a mountinfo line are: ID, parent ID, device, root, mount point, options..., "-", file system type,
+    // ... Source: proc_pid_mountinfo(5).
     private static (string Folder, string Root) FindMount()
     {
-        // The last one lies over those before it, which a container may still have from its host.
+        // Use the last cgroup2 mount, because it hides earlier ones that a container may have inherited from its host.
         foreach (var line in Lines("/proc/self/mountinfo").Reverse())
         {
             if (line.Contains(" - cgroup2 ", StringComparison.Ordinal)

@@ -3,17 +3,19 @@ using System.Text;
 
 namespace Ha.Resources.Linux.Cgroups;
 
-/// <summary>What follows from the processes of a resource: pure.</summary>
+/// <summary>Pure helper functions for resource cgroups: which processes to watch, how to interpret agent results, and
+/// how to name scopes.</summary>
 internal static class GroupChecks
 {
-    /// <summary>More of them say nothing new: a resource whose last process ends is noticed by its group.</summary>
+    /// <summary>The maximum number of processes watched per resource. More are unnecessary, because the cgroup itself
+    /// reports when its last process exits.</summary>
     private const int MostWatched = 32;
 
-    // What systemd takes for the name of a unit, with its ending.
+    // systemd's maximum length of a unit name, including its suffix.
     private const int MostNameLength = 255;
 
-    /// <summary>Those whose parent is not among them: a service lives in them, and the others come and go. The oldest
-    /// first.</summary>
+    /// <summary>Returns a service's main processes, oldest first: those whose parent is not in the given set. The
+    /// others are workers that may exit at any time.</summary>
     public static IReadOnlyList<GroupProcess> Main(IReadOnlyCollection<GroupProcess> all)
     {
         var known = all.Select(process => process.Id).ToHashSet();
@@ -24,21 +26,22 @@ internal static class GroupChecks
         ];
     }
 
-    /// <summary>True for what may leave something running, which must not begin outside of its group.</summary>
+    /// <summary>True if the action may leave a process running, so that the agent must be in its cgroup before it
+    /// starts.</summary>
     public static bool MayLeaveSomething(string action) =>
         action is not ("monitor" or "status" or "stop" or "demote" or "notify" or "validate-all" or "meta-data");
 
-    /// <summary>True when an agent's answer means that its resource runs here.</summary>
+    /// <summary>True if an agent's exit code for this action means that the resource is running on this node.</summary>
     public static bool Runs(string action, int exitCode) =>
         exitCode is 0 or 8 or 9 or 190 or 191 && action is not ("stop" or "notify" or "validate-all" or "meta-data");
 
-    /// <summary>True where a monitor has found a service dead that was to run: the cluster has it stopped before
-    /// anything else, and looks then at what is left of it.</summary>
+    /// <summary>True if a recurring monitor found the resource not running. The cluster then stops the resource first,
+    /// and leftover processes are checked after that stop.</summary>
     public static bool IsStoppedNext(string action, TimeSpan interval, int exitCode) =>
         (action, exitCode) is ("monitor", 7) && interval > TimeSpan.Zero;
 
-    /// <summary>The unit that a resource's processes are in: ha-NAME.scope, where other characters than systemd takes
-    /// are written as systemd-escape writes them.</summary>
+    /// <summary>Returns the name of a resource's scope unit, ha-NAME.scope. Characters that systemd does not allow are
+    /// escaped as by systemd-escape.</summary>
     public static string ScopeOf(string resource)
     {
         var name = new StringBuilder("ha-");
@@ -59,7 +62,7 @@ internal static class GroupChecks
         return name.Append(ending).ToString();
     }
 
-    /// <summary>What hangs in the kernel, in words.</summary>
+    /// <summary>Formats processes as a list of PIDs and names for an error message.</summary>
     public static string Show(IEnumerable<GroupProcess> processes) =>
         string.Join(", ", processes.Select(process => $"{process.Id} ({process.Name})"));
 }

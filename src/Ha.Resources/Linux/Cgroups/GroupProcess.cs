@@ -3,21 +3,21 @@ using Ha.Resources.Agents;
 
 namespace Ha.Resources.Linux.Cgroups;
 
-/// <summary>A process as the kernel tells of it.</summary>
-/// <param name="Id">Its number.</param>
-/// <param name="Parent">Number of its parent.</param>
-/// <param name="Name">What it calls itself, safe to print.</param>
-/// <param name="StartedAt">Ticks since boot: its number may be another's later.</param>
-/// <param name="Pages">Pages of memory that it has in use, with those that it shares.</param>
+/// <summary>A process, as read from /proc/PID/stat.</summary>
+/// <param name="Id">The PID.</param>
+/// <param name="Parent">The parent's PID.</param>
+/// <param name="Name">The command name, sanitized for printing.</param>
+/// <param name="StartedAt">The start time in ticks since boot, which distinguishes processes that reuse a PID.</param>
+/// <param name="Pages">The resident set size in pages, including shared pages.</param>
 internal sealed record GroupProcess(int Id, int Parent, string Name, long StartedAt, long Pages)
 {
     // PF_EXITING.
     private const long Exiting = 4;
 
-    /// <summary>It has ended for itself, and the kernel takes it apart, or waits for a disk to do so.</summary>
+    /// <summary>True if the process is exiting: the kernel is tearing it down, which can block on disk I/O.</summary>
     public bool IsExiting { get; private init; }
 
-    /// <summary>The process of this number; null for one that is gone or dead.</summary>
+    /// <summary>Returns the process with the given PID, or null if it does not exist or is a zombie.</summary>
     /// <remarks>Source: proc_pid_stat(5).</remarks>
     public static GroupProcess? Find(int id)
     {
@@ -26,7 +26,7 @@ internal sealed record GroupProcess(int Id, int Parent, string Name, long Starte
             return null;
         }
 
-        // From the third field on: state, parent, ...
+        // The fields after the command name, starting with field 3 (state) and field 4 (parent PID).
         var fields = line[(end + 2)..].Split(' ');
         return fields is ["Z" or "X", ..] || fields.Length < 22
             ? null

@@ -2,23 +2,24 @@ using Ha.Resources.Linux.Processes;
 
 namespace Ha.Resources.Linux.Cgroups;
 
-/// <summary>Keeps the kernel ready to put processes into control groups, for the moment in which operations follow each
-/// other. After a pause it waits for every processor first, some 15 ms for each step of a takeover; right after another
-/// move it does not. So this program is moved again and again to where it is already.</summary>
-/// <remarks>The mount option favordynmods does the same for good; that is for the host's owner to choose.</remarks>
-/// <param name="time">The host's.</param>
+/// <summary>Keeps cgroup migrations fast while a series of operations is running. After an idle period, the kernel
+/// waits for an RCU grace period before moving a process, which adds about 15 ms to each failover step; right after
+/// another move it does not wait. This class therefore repeatedly moves the daemon into the cgroup that it is already
+/// in.</summary>
+/// <remarks>The favordynmods mount option has the same effect permanently, but setting it is up to the host's
+/// administrator.</remarks>
 internal sealed class GroupWarmth(TimeProvider time)
 {
-    // Less than the kernel needs to fall back: a grace period of RCU.
+    // Shorter than an RCU grace period, after which the kernel returns to the slow path.
     private const int IntervalMs = 3;
 
-    // Beside an agent that takes longer, the wait does not count.
+    // How long to keep warming after a request. If an agent takes longer than this, the extra 15 ms is insignificant.
     private static readonly TimeSpan s_length = TimeSpan.FromMilliseconds(500);
 
     private long _askedAt;
     private bool _isOn;
 
-    /// <summary>Operations are about to begin. Returns at once.</summary>
+    /// <summary>Starts or extends the warming, because operations are about to run. Returns immediately.</summary>
     public void Keep()
     {
         Volatile.Write(ref _askedAt, time.GetTimestamp());
@@ -30,7 +31,7 @@ internal sealed class GroupWarmth(TimeProvider time)
 
     private void Move()
     {
-        // 0 is whoever writes.
+        // Writing 0 to cgroup.procs moves the writing process itself.
         var own = ControlGroup.Of("self");
         while (own.Length > 0 && time.GetElapsedTime(Volatile.Read(ref _askedAt)) < s_length
             && KernelFile.TryWrite(Path.Combine(own, "cgroup.procs"), "0"))

@@ -1,20 +1,21 @@
 namespace Ha.Resources.Linux.Cgroups;
 
-/// <summary>The group of one operation: what its agent starts is in it, and ends with it when its time is over.
-/// </summary>
-/// <param name="hasGate">The agent must not begin before it is in the group.</param>
-/// <param name="enter">Puts a process into the group, and gives its folder; empty for none.</param>
+/// <summary>The cgroup of one operation. Everything that the agent starts is in it, and is killed with the agent on
+/// timeout.</summary>
+/// <param name="hasGate">True if the agent must not start before it is in the cgroup.</param>
+/// <param name="enter">Moves a process into the cgroup and returns its directory, or empty if there is no
+/// cgroup.</param>
 internal sealed class OperationGroup(bool hasGate, Func<int, string> enter)
 {
     private string _folder = "";
 
-    /// <summary>The agent must not begin before it is in the group.</summary>
+    /// <summary>True if the agent must not start before it is in the cgroup.</summary>
     public bool HasGate => hasGate;
 
-    /// <summary>The agent's process is there.</summary>
+    /// <summary>Moves the agent's newly spawned process into the cgroup.</summary>
     public void Enter(int process) => _folder = enter(process);
 
-    /// <summary>Ends everything in it.</summary>
+    /// <summary>Kills all processes in the cgroup.</summary>
     public void Kill()
     {
         if (_folder.Length > 0)
@@ -23,6 +24,6 @@ internal sealed class OperationGroup(bool hasGate, Func<int, string> enter)
         }
     }
 
-    /// <summary>Those that were killed and have not ended.</summary>
+    /// <summary>Returns the processes that were killed but are stuck in the kernel.</summary>
     public IReadOnlyList<GroupProcess> Unending() => _folder.Length > 0 ? ControlGroup.Unending(_folder) : [];
 }

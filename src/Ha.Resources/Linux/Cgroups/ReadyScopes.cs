@@ -5,27 +5,27 @@ using Ha.Resources.Linux.Processes;
 
 namespace Ha.Resources.Linux.Cgroups;
 
-/// <summary>Scopes of resources, made ahead where a start is expected: systemd takes some milliseconds for one, the
-/// first of a program a twentieth of a second, and clients would wait for that. A scope lasts while a process is in it,
-/// so one that sleeps keeps it, until the agent takes its place or its time is over.</summary>
-/// <param name="scopes">systemd.</param>
-/// <param name="folderOf">Where the scope of a resource is.</param>
-/// <param name="time">The host's.</param>
+/// <summary>Creates systemd scopes ahead of an expected resource start. Creating a scope takes a few milliseconds, and
+/// about 50 ms for a daemon's first one, which would add to the failover time. A scope exists only while it contains a
+/// process, so a placeholder sleep process keeps it alive until the agent replaces it or the sleep ends.</summary>
+/// <param name="folderOf">Returns the cgroup directory of a resource's scope.</param>
 internal sealed class ReadyScopes(SystemdScopes scopes, Func<string, string> folderOf, TimeProvider time)
 {
-    // Each has a process and a thread.
+    // The maximum number of prepared scopes. Each costs a process and a thread.
     private const int Most = 8;
 
     private const int SleepSeconds = 10;
 
-    // systemd ends whoever enters a scope that it has just found empty: so nobody does near the sleeper's end.
+    // systemd kills a process that enters a scope it has just found empty, so a scope is not used shortly before its
+    // placeholder process exits.
     private static readonly TimeSpan s_usable = TimeSpan.FromSeconds(SleepSeconds - 2);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Kept> _kept = new(StringComparer.Ordinal);
     private readonly HashSet<string> _entering = new(StringComparer.Ordinal);
 
-    /// <summary>Something of the resource is in its scope, and not a sleeper.</summary>
+    /// <summary>True if the resource's scope contains processes of the resource, rather than only a
+    /// placeholder.</summary>
     public bool IsInUse(string resource)
     {
         lock (_gate)
@@ -34,7 +34,7 @@ internal sealed class ReadyScopes(SystemdScopes scopes, Func<string, string> fol
         }
     }
 
-    /// <summary>Has a scope made, where the resource has none. Returns at once.</summary>
+    /// <summary>Starts creating a scope for the resource if it has none. Returns immediately.</summary>
     public void Prepare(string resource, ResourceLimits limits)
     {
         var kept = new Kept(limits, time.GetTimestamp(), new TaskCompletionSource<GroupProcess?>());
@@ -50,9 +50,9 @@ internal sealed class ReadyScopes(SystemdScopes scopes, Func<string, string> fol
         _ = Keep(resource, kept);
     }
 
-    /// <summary>Puts a process into the resource's scope: one that is ready, or a new one. To be called on a thread
-    /// that may wait.</summary>
-    /// <returns>False where systemd made none in time.</returns>
+    /// <summary>Moves a process into the resource's scope, using a prepared scope if there is one and otherwise
+    /// creating it. Blocks the calling thread.</summary>
+    /// <returns>False if systemd did not create the scope in time.</returns>
     public bool Enter(string resource, int process, ResourceLimits limits, TimeSpan timeout)
     {
         Kept? kept;
@@ -91,7 +91,8 @@ internal sealed class ReadyScopes(SystemdScopes scopes, Func<string, string> fol
         var unit = GroupChecks.ScopeOf(resource);
         string Seat(int sleeper)
         {
-            // Where systemd uses groups of the first version, too, it alone can put a process into all of them.
+            // Use the scope only on a pure cgroup v2 host. If systemd also uses v1 hierarchies, only systemd can move a
+            // process into all of them.
             if (scopes.Make(unit, resource, sleeper, kept.Limits, s_usable) && ControlGroup.Lines($"/proc/{sleeper}/cgroup")
                 .Count(line => line.EndsWith(unit, StringComparison.Ordinal)) == 1)
             {
@@ -102,7 +103,8 @@ internal sealed class ReadyScopes(SystemdScopes scopes, Func<string, string> fol
                 _ = NativeProcess.SendSignal(sleeper, NativeProcess.Kill);
             }
 
-            // No group to end with the sleeper: by then the resource may be in it.
+            // Return no cgroup, so that killing the placeholder never kills the scope. The resource may be running in
+            // it by then.
             return "";
         }
 

@@ -5,21 +5,24 @@ using Ha.Resources.Linux.Processes;
 
 namespace Ha.Resources.Linux.Cgroups;
 
-/// <summary>The control groups of this host's resources: each has one, with all that its agent left running, whatever
-/// became of it since. Where systemd runs it is a scope of its own, ha-NAME.scope, which a restart of this program does
-/// not touch, and which systemd ends at the host's shutdown when this program has stopped; elsewhere it is a group
-/// below our own. Where this program may make none, agents run without.</summary>
-/// <remarks>Nothing is kept: which group a resource has follows from its name, also for the program after this one.
+/// <summary>Manages one cgroup per resource, which contains every process that the resource's agent left
+/// running.</summary>
+/// <remarks>
+/// <para>Under systemd, the cgroup is a scope unit, ha-NAME.scope. It survives a daemon restart, and at host shutdown
+/// systemd stops it after the daemon. Without systemd, it is a child of the daemon's own cgroup. If the daemon cannot
+/// create cgroups, agents run without them.</para>
+/// <para>No state is persisted, because a resource's cgroup is derived from its name.</para>
 /// </remarks>
 public sealed class ResourceGroups : IDisposable
 {
-    // Operations beside what already runs in a resource's group; more than one only where one left something.
+    // The maximum number of per-operation child cgroups in a resource's cgroup. More than one is needed only if an
+    // operation left processes behind.
     private const int MostOperations = 100;
 
     private const string OperationPrefix = "operation-";
 
-    /// <summary>How long a group stays when its resource has stopped: the kernel needs milliseconds to take one away
-    /// and to make it again, and what dies is stopped and started at once.</summary>
+    /// <summary>How long an empty cgroup is kept after its resource has stopped. Removing and recreating one takes
+    /// milliseconds, and a failed resource is usually restarted immediately.</summary>
     private static readonly TimeSpan s_keptEmpty = TimeSpan.FromSeconds(10);
 
     private readonly ServiceWatch _watch;
@@ -32,11 +35,11 @@ public sealed class ResourceGroups : IDisposable
     private readonly string _own;
     private readonly string _slice;
 
-    /// <summary>Finds out what this host has.</summary>
-    /// <param name="node">Name of this node.</param>
-    /// <param name="runFolder">/run, or a stand-in for it.</param>
-    /// <param name="happened">Told a resource to which something happened: look at it.</param>
-    /// <param name="time">The host's.</param>
+    /// <summary>Detects the host's cgroup and systemd setup.</summary>
+    /// <param name="node">This node's name.</param>
+    /// <param name="runFolder">/run, or a substitute for it.</param>
+    /// <param name="happened">Called with a resource's ID when one of its processes has exited, so that a monitor runs
+    /// immediately.</param>
     public ResourceGroups(string node, string runFolder, Action<string> happened, TimeProvider time)
     {
         _watch = new ServiceWatch(happened, time);
@@ -45,7 +48,8 @@ public sealed class ResourceGroups : IDisposable
         _scopes = new SystemdScopes(runFolder);
         _ready = new ReadyScopes(_scopes, Scope, time);
         var own = ControlGroup.Of("self");
-        // Beside others that may be in the same group as we are, such as a second node of a test.
+        // Outside a systemd service, use a uniquely named child cgroup, because the daemon may share its cgroup with
+        // other processes such as a second test node.
         _own = own.Length == 0 || own.EndsWith(".service", StringComparison.Ordinal)
             ? own
             : Path.Combine(own, $"ha-{node}-{MountsOf("self")}");
@@ -54,16 +58,17 @@ public sealed class ResourceGroups : IDisposable
             : "";
     }
 
-    /// <summary>What the processes of a resource may use.</summary>
+    /// <summary>Returns the memory and task limits of a resource.</summary>
     public Func<string, ResourceLimits> LimitsOf { get; init; } = _ => ResourceLimits.None;
 
-    /// <summary>Takes what a person should know; nobody by default.</summary>
+    /// <summary>Receives warnings for the administrator. By default they are discarded.</summary>
     public Action<string> Warn { get; init; } = _ => { };
 
-    /// <summary>The groups are scopes of systemd.</summary>
+    /// <summary>True if the resources' cgroups are systemd scopes.</summary>
     public bool HasScopes => _own.Length > 0 && _slice.Length > 0;
 
-    /// <summary>A resource is likely to start here within moments. Returns at once.</summary>
+    /// <summary>Prepares the scope of a resource that is likely to start on this node soon. Returns
+    /// immediately.</summary>
     public void Prepare(string resource)
     {
         if (HasScopes && Living(resource).Length == 0)
@@ -72,19 +77,20 @@ public sealed class ResourceGroups : IDisposable
         }
     }
 
-    /// <summary>Something is under way in the cluster, and its next step may be here. Returns at once.</summary>
+    /// <summary>Keeps cgroup migrations fast, because a transition is running and its next action may be on this node.
+    /// Returns immediately.</summary>
     public void Expect() => _warmth.Keep();
 
-    /// <summary>The group that an operation is about to begin in.</summary>
+    /// <summary>Returns the cgroup handle for an operation that is about to run.</summary>
     internal OperationGroup Open(AgentRequest request)
     {
         var mayLeave = GroupChecks.MayLeaveSomething(request.Action);
         return new OperationGroup(mayLeave && _own.Length > 0, process => Enter(request, process, mayLeave));
     }
 
-    /// <summary>An operation has ended: called on the thread that waited for it, which may wait a little more.
-    /// </summary>
-    /// <returns>What is to be believed of it: nothing is stopped while something of it hangs in the kernel.</returns>
+    /// <summary>Updates the process watch after an operation has ended. May block the calling thread briefly.</summary>
+    /// <returns>The result to report. A "stopped" result becomes an error if processes of the resource are stuck in the
+    /// kernel.</returns>
     public AgentResult Ends(AgentRequest request, AgentResult result) =>
         _own.Length == 0 || result.Status != OperationStatus.Done
             || (GroupChecks.Runs(request.Action, result.ExitCode) && _watch.IsWatching(request.ResourceId))
@@ -127,12 +133,13 @@ public sealed class ResourceGroups : IDisposable
         };
     }
 
-    /// <summary>What is said of an operation whose time was over.</summary>
+    /// <summary>Returns the exit reason for an operation that timed out.</summary>
     internal static string WhenLate(string action, TimeSpan timeout, ChildEnd end) =>
         $"{action} took longer than {timeout.TotalSeconds:0.###} s and was killed"
         + (end.Unending.Length > 0 ? $", but hangs in the kernel: process {end.Unending}" : "");
 
-    /// <summary>Ends all that is in the group of an operation's process.</summary>
+    /// <summary>Kills all processes in the cgroup of an operation's process, provided that it is one of the resources'
+    /// cgroups.</summary>
     internal void Kill(int process)
     {
         var group = ControlGroup.Of($"{process}");
@@ -144,16 +151,16 @@ public sealed class ResourceGroups : IDisposable
         }
     }
 
-    /// <summary>What a resource has running; null where nothing is known of it.</summary>
-    /// <param name="resource">The resource (instance).</param>
-    /// <param name="agent">Its agent: a unit of systemd has a group of its own.</param>
+    /// <summary>Returns a resource's process, memory and CPU usage, or null if no processes are found.</summary>
+    /// <param name="resource">The ID of the resource or clone instance.</param>
+    /// <param name="agent">The resource's agent, which is needed because a systemd unit has its own cgroup.</param>
     public ResourceUsage? UsageOf(string resource, AgentName? agent = null) =>
         Living(resource) is { Length: > 0 } group ? ResourceUsage.Of(group)
             : _slice.Length > 0 && agent?.Class is "systemd" or "service" && UnitNames.Of(agent.Type) is { } unit
                 ? ResourceUsage.Of(Path.Combine(_slice, unit))
                 : null;
 
-    /// <summary>Watches nothing any more. Groups with something in them stay.</summary>
+    /// <summary>Stops watching all resources. Cgroups that still contain processes remain.</summary>
     public void Dispose()
     {
         _watch.Dispose();
@@ -170,7 +177,7 @@ public sealed class ResourceGroups : IDisposable
     private string Scope(string resource) =>
         _slice.Length == 0 ? "" : Path.Combine(_slice, GroupChecks.ScopeOf(resource));
 
-    // Where something of the resource runs; empty where nothing does.
+    // Returns the cgroup in which the resource has running processes, or empty if there is none.
     private string Living(string resource) =>
         _slice.Length > 0 && _ready.IsInUse(resource) ? Scope(resource)
             : _own.Length > 0 && ControlGroup.IsPopulated(Plain(resource)) ? Plain(resource)
@@ -185,7 +192,8 @@ public sealed class ResourceGroups : IDisposable
 
         var resource = request.ResourceId;
 
-        // Beside what runs, so that the end of the one is not the end of the other.
+        // If the resource is already running, use a child cgroup, so that killing a timed-out operation does not kill
+        // the resource.
         if (Living(resource) is { Length: > 0 } living
             && Enumerable.Range(0, MostOperations).Select(number => Path.Combine(living, $"{OperationPrefix}{number}"))
                 .FirstOrDefault(folder => !ControlGroup.IsPopulated(folder)) is { } beside
@@ -233,7 +241,8 @@ public sealed class ResourceGroups : IDisposable
         }
     }
 
-    // systemd has set the limits of its scopes; for a group without the kernel's controllers nobody can.
+    // Writes the limits to the cgroup, and warns if the required controllers are missing. For a scope, systemd has
+    // already set the same limits.
     private string Limited(string resource, string group, ResourceLimits limits)
     {
         if (!ControlGroup.TryLimit(group, "memory.max", limits.MemoryBytes)

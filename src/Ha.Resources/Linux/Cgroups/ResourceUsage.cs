@@ -2,17 +2,17 @@ using System.Globalization;
 
 namespace Ha.Resources.Linux.Cgroups;
 
-/// <summary>What the processes of a resource take from their host.</summary>
-/// <param name="Processes">How many there are.</param>
-/// <param name="MemoryBytes">Memory that they use.</param>
-/// <param name="Processor">Processor time that they, and those of them that have ended, have used.</param>
-/// <param name="Age">How long the oldest has been running.</param>
+/// <summary>The host resources that a cluster resource's processes use.</summary>
+/// <param name="Processes">The number of processes.</param>
+/// <param name="MemoryBytes">Their memory usage.</param>
+/// <param name="Processor">Their total CPU time, including that of processes that have exited.</param>
+/// <param name="Age">The running time of the oldest process.</param>
 public sealed record ResourceUsage(int Processes, long MemoryBytes, TimeSpan Processor, TimeSpan Age)
 {
-    // USER_HZ: what the kernel counts in, on every platform that we run on.
+    // USER_HZ, the unit of process times in /proc. It is 100 on every supported platform.
     private const int TicksPerSecond = 100;
 
-    /// <summary>Reads it; null for a group without processes.</summary>
+    /// <summary>Reads the usage of a cgroup. Returns null if it has no processes.</summary>
     internal static ResourceUsage? Of(string group)
     {
         var all = ControlGroup.Processes(group);
@@ -21,7 +21,7 @@ public sealed record ResourceUsage(int Processes, long MemoryBytes, TimeSpan Pro
             return null;
         }
 
-        // Without the memory controller the pages of all are added up, those that they share as often as they do.
+        // Without the memory controller, sum the processes' resident pages. This counts shared pages more than once.
         var memory = Number(string.Concat(ControlGroup.Lines(Path.Combine(group, "memory.current"))))
             ?? all.Sum(process => process.Pages) * Environment.SystemPageSize;
         var used = ControlGroup.Lines(Path.Combine(group, "cpu.stat"))

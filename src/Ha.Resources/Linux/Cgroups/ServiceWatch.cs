@@ -2,23 +2,23 @@ using Ha.Resources.Linux.Processes;
 
 namespace Ha.Resources.Linux.Cgroups;
 
-/// <summary>Waits for the kernel to say that something happened to a service: one of its main processes ended, its last
-/// one did, or one was killed since memory ran out. That is a reason to look, and no more: it tells once, and is asked
-/// anew when somebody has looked and found the service running.</summary>
-/// <param name="happened">Told the resource, on a thread that must not wait.</param>
-/// <param name="time">For services that give the alarm again and again.</param>
+/// <summary>Detects immediately when one of a service's main processes exits, its cgroup becomes empty, or the OOM
+/// killer strikes. An event only triggers a monitor. Each watch fires once, and is set up again after a monitor has
+/// found the service running.</summary>
+/// <param name="happened">Called with the resource's ID. It must not block.</param>
+/// <param name="time">The clock for rate-limiting repeated events.</param>
 internal sealed unsafe class ServiceWatch(Action<string> happened, TimeProvider time) : IDisposable
 {
-    /// <summary>So often in a row a look follows at once. A service whose processes come and go all the time, though it
-    /// is well, is looked at every <see cref="s_calm"/> then.</summary>
+    /// <summary>The number of events in quick succession that trigger a monitor immediately. Further events are delayed
+    /// by <see cref="s_calm"/>, which throttles a healthy service whose processes exit constantly.</summary>
     private const int MostAtOnce = 5;
 
     private const short PollUrgent = 2;
 
     private static readonly TimeSpan s_calm = TimeSpan.FromSeconds(2);
 
-    // Files that the kernel changes, and the line of each that tells something. Source: its documentation of control
-    // groups, version 2.
+    // The cgroup event files to poll, each with the prefix of the line that matters. Source: the kernel's cgroup v2
+    // documentation.
     private static readonly (string File, string Line)[] s_files =
         [("cgroup.events", "populated "), ("memory.events", "oom_kill ")];
 
@@ -27,7 +27,7 @@ internal sealed unsafe class ServiceWatch(Action<string> happened, TimeProvider 
     private readonly Dictionary<string, List<int>> _watched = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Queue<long>> _alarms = new(StringComparer.Ordinal);
 
-    /// <summary>True from <see cref="Watch"/> until it tells.</summary>
+    /// <summary>True from a call of <see cref="Watch"/> until the watch fires or is removed.</summary>
     public bool IsWatching(string resource)
     {
         lock (_gate)
@@ -36,9 +36,8 @@ internal sealed unsafe class ServiceWatch(Action<string> happened, TimeProvider 
         }
     }
 
-    /// <summary>Watches a resource from now on.</summary>
-    /// <param name="resource">Its name.</param>
-    /// <param name="group">The folder of its group.</param>
+    /// <summary>Starts watching a resource.</summary>
+    /// <param name="group">The directory of its cgroup.</param>
     /// <param name="processes">Its main processes.</param>
     public void Watch(string resource, string group, IReadOnlyCollection<GroupProcess> processes)
     {
@@ -67,7 +66,8 @@ internal sealed unsafe class ServiceWatch(Action<string> happened, TimeProvider 
                     var before = Read(descriptor, line);
                     _thread.Add(descriptor, PollUrgent, () =>
                     {
-                        // It changes for other reasons, too; reading it asks the kernel for the next change.
+                        // The file also changes for other reasons, so compare the relevant line. Reading the file
+                        // rearms the poll notification.
                         if (Read(descriptor, line) != before)
                         {
                             Alarm(resource);
@@ -79,12 +79,12 @@ internal sealed unsafe class ServiceWatch(Action<string> happened, TimeProvider 
 
         if (isGone)
         {
-            // It ended while we came to look.
+            // A process exited before its pidfd could be opened.
             Alarm(resource);
         }
     }
 
-    /// <summary>It is to end, or has ended: nothing that happens to it is news.</summary>
+    /// <summary>Stops watching a resource that is stopping or has stopped.</summary>
     public void Forget(string resource)
     {
         lock (_gate)

@@ -5,22 +5,21 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Linux.Dbus;
 
-/// <summary>Messages of the bus as bytes, both ways: written low byte first, read in either order.
-/// Source: D-Bus specification 0.42, "Marshaling" and "Message protocol". Messages with file descriptors are refused.
-/// </summary>
+/// <summary>Encodes and decodes D-Bus messages. It writes little-endian, reads either byte order, and rejects messages
+/// with file descriptors. Source: D-Bus specification 0.42, "Marshaling" and "Message protocol".</summary>
 internal static partial class DbusCodec
 {
-    /// <summary>Bytes that say how long a message is.</summary>
+    /// <summary>The number of leading bytes that are needed to determine a message's length.</summary>
     public const int PrefixBytes = 16;
 
-    /// <summary>Longest message that is read: a unit's properties have about 30 KB.</summary>
+    /// <summary>The maximum size of a received message. A unit's properties take about 30 KB.</summary>
     public const int MaxMessageBytes = 1024 * 1024;
 
     private const byte LittleEndian = (byte)'l';
     private const byte BigEndian = (byte)'B';
     private const byte Version = 1;
 
-    /// <summary>Deepest nesting of values, variants counted.</summary>
+    /// <summary>The maximum nesting depth of values, including variants.</summary>
     private const int MaxDepth = 64;
 
     private static readonly UTF8Encoding s_utf8 = new(false, throwOnInvalidBytes: true);
@@ -38,8 +37,8 @@ internal static partial class DbusCodec
         Descriptors = 9,
     }
 
-    /// <summary>How long the message is that begins with these bytes.</summary>
-    /// <returns>False, with the reason, for what is no message.</returns>
+    /// <summary>Computes a message's total length from its first bytes.</summary>
+    /// <returns>False, with an error message, if the header is invalid or the message is too large.</returns>
     public static bool TryLength(ReadOnlySpan<byte> prefix, out int bytes, out string error)
     {
         bytes = 0;
@@ -63,8 +62,9 @@ internal static partial class DbusCodec
         return error.Length == 0;
     }
 
-    /// <summary>Reads one whole message; of a signal called <paramref name="unread"/> the header alone.</summary>
-    /// <returns>False, with the reason, for anything else. Throws nothing.</returns>
+    /// <summary>Decodes one complete message. For a signal named <paramref name="unread"/>, only the header is
+    /// decoded.</summary>
+    /// <returns>False, with an error message, if the message is invalid. Never throws.</returns>
     public static bool TryDecode(
         ReadOnlySpan<byte> bytes, out DbusMessage? message, out string error, string? unread = null)
     {
@@ -120,7 +120,7 @@ internal static partial class DbusCodec
         return error.Length == 0;
     }
 
-    /// <summary>Writes a message.</summary>
+    /// <summary>Serializes a message.</summary>
     public static byte[] Encode(DbusMessage message)
     {
         var body = new ArrayBufferWriter<byte>();
@@ -224,7 +224,8 @@ internal static partial class DbusCodec
         ? BinaryPrimitives.ReadUInt32BigEndian(bytes[at..])
         : BinaryPrimitives.ReadUInt32LittleEndian(bytes[at..]);
 
-    // Positions count from the beginning of what is written: a body begins on a multiple of eight, so that holds there.
+    // Alignment is computed from the start of the buffer. That is also correct for a body in its own buffer, because a
+    // body starts at a multiple of 8 bytes.
     private static void Write(ArrayBufferWriter<byte> to, DbusValue value)
     {
         switch (value)
@@ -267,7 +268,7 @@ internal static partial class DbusCodec
         }
     }
 
-    // The length does not count the padding before the first element; it stands before that.
+    // An array's length is written before the padding that aligns its first element, and does not include that padding.
     private static void WriteArray(ArrayBufferWriter<byte> to, DbusValue.Array array)
     {
         var alignment = DbusSignature.AlignmentOf(array.ElementType[0]);

@@ -9,18 +9,20 @@ using Ha.Resources.Agents;
 
 namespace Ha.Resources.Linux.Dbus;
 
-/// <summary>One connection over a Unix socket: to a bus, or to a program that speaks its language without one. When it
-/// breaks, everything that waits on it is told so, and nobody uses it again. Source: D-Bus specification,
-/// "Authentication protocol" (EXTERNAL) and "Message bus messages".</summary>
+/// <summary>A D-Bus connection over a Unix socket, either to a message bus or directly to a peer. When it breaks, all
+/// pending calls and watches are notified, and it cannot be used again. Source: D-Bus specification, "Authentication
+/// protocol" (EXTERNAL) and "Message bus messages".</summary>
 internal sealed partial class DbusConnection : IDisposable
 {
-    /// <summary>Signals that a watch keeps; it looks at the state of things anyway, so old ones may go.</summary>
+    /// <summary>The number of signals that a watch buffers. Older ones can be dropped because callers reread the
+    /// current state anyway.</summary>
     private const int WatchRoom = 64;
 
     private const int MaxGreetingBytes = 512;
 
-    /// <summary>How long one call may take. systemd answers within a millisecond, and reads its files within seconds;
-    /// who does not answer by then has lost the call, and a new connection asks again.</summary>
+    /// <summary>The timeout of one call. systemd normally replies within a millisecond, and reloads within seconds.
+    /// After this time the call is assumed lost and the connection is closed, so that the caller retries on a new
+    /// one.</summary>
     private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(15);
 
     private const string BusName = "org.freedesktop.DBus";
@@ -34,16 +36,16 @@ internal sealed partial class DbusConnection : IDisposable
 
     private DbusConnection(Socket socket) => _socket = socket;
 
-    /// <summary>Why it broke; empty while it works.</summary>
+    /// <summary>The reason why the connection broke; empty while it works.</summary>
     public string LostBecause => Volatile.Read(ref _lost);
 
-    /// <summary>A signal whose body nobody wants; null for none.</summary>
+    /// <summary>The name of a signal whose body is not decoded because it is not needed; null for none.</summary>
     public string? UnreadSignal { get; set; }
 
-    /// <summary>Connects and shows who we are.</summary>
-    /// <param name="path">The socket.</param>
-    /// <param name="isBus">There is a bus at the other end, which wants a greeting.</param>
-    /// <returns>The connection, or why there is none.</returns>
+    /// <summary>Connects and authenticates.</summary>
+    /// <param name="path">The socket's path.</param>
+    /// <param name="isBus">True if the peer is a message bus, which requires a Hello call.</param>
+    /// <returns>The connection, or null and an error message.</returns>
     public static async Task<(DbusConnection? Connection, string Error)> Open(
         string path, bool isBus, CancellationToken cancel)
     {
@@ -82,7 +84,7 @@ internal sealed partial class DbusConnection : IDisposable
         return (null, $"{path}: {hello}");
     }
 
-    /// <summary>Calls a method and waits for its answer.</summary>
+    /// <summary>Calls a method and waits for its reply.</summary>
     public async Task<DbusReply> Call(
         string destination, string path, string type, string member, ValueList<DbusValue> body,
         CancellationToken cancel)
@@ -119,7 +121,8 @@ internal sealed partial class DbusConnection : IDisposable
         }
     }
 
-    // Goes on when the caller has left: a connection on which nothing is answered must not be there for the next one.
+    // The timeout keeps running even if the caller has canceled, so that an unresponsive connection is closed rather
+    // than reused.
     private async Task<DbusReply> Within(TimeSpan limit, uint serial, Task<DbusReply> answer, string member)
     {
         try
@@ -137,8 +140,8 @@ internal sealed partial class DbusConnection : IDisposable
         }
     }
 
-    /// <summary>Signals from now on. Dispose it at the end.</summary>
-    /// <param name="wanted">Which ones; called on the reading thread.</param>
+    /// <summary>Starts collecting signals until the returned watch is disposed.</summary>
+    /// <param name="wanted">Selects the signals to collect. It is called on the reading thread.</param>
     public DbusWatch Watch(Func<DbusMessage, bool> wanted)
     {
         var watch = new DbusWatch(wanted, WatchRoom, ended => _watches.TryRemove(ended, out _));
@@ -153,7 +156,7 @@ internal sealed partial class DbusConnection : IDisposable
 
     public void Dispose() => Break("it was closed");
 
-    // Half a message on the wire would make nonsense of the next: a write ends, or the connection does.
+    // A partly written message would corrupt the stream, so an interrupted write closes the connection.
     private async Task Write(byte[] message, CancellationToken cancel)
     {
         await _writing.WaitAsync(cancel).ConfigureAwait(false);
@@ -249,9 +252,9 @@ internal sealed partial class DbusConnection : IDisposable
         }
     }
 
-    // The kernel tells the other side our user; what we write must agree with it. BEGIN goes with the greeting, and the
-    // first message after the answer: systemd reads what is there in one piece, and a message that came with BEGIN lies
-    // there until more bytes come.
+    // EXTERNAL authentication: the user ID must match the socket's peer credentials. BEGIN is sent together with AUTH,
+    // and the first message only after the reply, because systemd does not process a message that arrives in the same
+    // read as BEGIN until more bytes arrive.
     private static async Task<string> Greet(Socket socket, CancellationToken cancel)
     {
         var user = Geteuid().ToString(CultureInfo.InvariantCulture);
@@ -295,17 +298,17 @@ internal sealed partial class DbusConnection : IDisposable
     private static partial uint Geteuid();
 }
 
-/// <summary>Signals that somebody waits for. The oldest go when nobody reads them.</summary>
+/// <summary>A bounded queue of matching D-Bus signals. The oldest are dropped when it is full.</summary>
 internal sealed class DbusWatch(Func<DbusMessage, bool> wanted, int room, Action<DbusWatch> onEnd) : IDisposable
 {
     private readonly Channel<DbusMessage> _signals = Channel.CreateBounded<DbusMessage>(
         new BoundedChannelOptions(room) { FullMode = BoundedChannelFullMode.DropOldest });
 
-    /// <summary>Takes the next signal that is there; false for none.</summary>
+    /// <summary>Dequeues the next signal. Returns false if there is none.</summary>
     public bool TryTake(out DbusMessage? signal) => _signals.Reader.TryRead(out signal);
 
-    /// <summary>Completes when there is a signal, when the connection broke, and after <paramref name="limit"/>.
-    /// </summary>
+    /// <summary>Waits until a signal is available, the connection breaks, or <paramref name="limit"/> has
+    /// elapsed.</summary>
     public async Task Wait(TimeSpan limit, CancellationToken cancel)
     {
         using var time = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -316,11 +319,11 @@ internal sealed class DbusWatch(Func<DbusMessage, bool> wanted, int room, Action
         }
         catch (OperationCanceledException)
         {
-            // Who waits looks at the state of things again.
+            // A timeout is not an error, because the caller rereads the current state in any case.
         }
     }
 
-    /// <summary>No signal will come any more.</summary>
+    /// <summary>Marks the queue as complete, which wakes any waiter.</summary>
     public void End() => _signals.Writer.TryComplete();
 
     public void Dispose()

@@ -2,59 +2,59 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Linux.Dbus;
 
-/// <summary>What a message is for.</summary>
+/// <summary>The type of a D-Bus message.</summary>
 internal enum DbusKind : byte
 {
-    /// <summary>Asks for something.</summary>
+    /// <summary>A method call.</summary>
     Call = 1,
 
-    /// <summary>Answers a call.</summary>
+    /// <summary>A successful reply to a method call.</summary>
     Answer = 2,
 
-    /// <summary>Refuses a call.</summary>
+    /// <summary>An error reply to a method call.</summary>
     Error = 3,
 
-    /// <summary>Says that something happened.</summary>
+    /// <summary>A notification of an event.</summary>
     Signal = 4,
 }
 
-/// <summary>One message of the bus.</summary>
+/// <summary>A D-Bus message.</summary>
 internal sealed record DbusMessage
 {
-    /// <summary>What it is for.</summary>
     public required DbusKind Kind { get; init; }
 
-    /// <summary>1: no answer is wanted; 2: start nothing for it; 4: a person may be asked for a password.</summary>
+    /// <summary>The header flags: 1 is NO_REPLY_EXPECTED, 2 is NO_AUTO_START, and 4 is
+    /// ALLOW_INTERACTIVE_AUTHORIZATION.</summary>
     public byte Flags { get; init; }
 
-    /// <summary>Number that the sender gave it, never 0.</summary>
+    /// <summary>The serial number assigned by the sender, which is never 0.</summary>
     public required uint Serial { get; init; }
 
-    /// <summary>Serial of the call that it answers; 0 for none.</summary>
+    /// <summary>The serial of the call that this message replies to; 0 if it is not a reply.</summary>
     public uint ReplySerial { get; init; }
 
-    /// <summary>The object; empty for none.</summary>
+    /// <summary>The object path; empty if absent.</summary>
     public string Path { get; init; } = "";
 
-    /// <summary>The interface; empty for none.</summary>
+    /// <summary>The interface name; empty if absent.</summary>
     public string Interface { get; init; } = "";
 
-    /// <summary>Method or signal; empty for none.</summary>
+    /// <summary>The method or signal name; empty if absent.</summary>
     public string Member { get; init; } = "";
 
-    /// <summary>Name of an error; empty for none.</summary>
+    /// <summary>The error name of an error reply; otherwise empty.</summary>
     public string ErrorName { get; init; } = "";
 
-    /// <summary>Whom it is for; empty on a connection without a bus.</summary>
+    /// <summary>The recipient's bus name; empty if absent, as it may be on a direct connection.</summary>
     public string Destination { get; init; } = "";
 
-    /// <summary>Who sent it, as the bus says; empty for none.</summary>
+    /// <summary>The sender's bus name, as set by the bus; empty if absent.</summary>
     public string Sender { get; init; } = "";
 
-    /// <summary>Its values.</summary>
+    /// <summary>The message's arguments.</summary>
     public ValueList<DbusValue> Body { get; init; }
 
-    /// <summary>The text at a place of the body; null for anything else.</summary>
+    /// <summary>Returns the string argument at the given index, or null if it is absent or is not a string.</summary>
     public string? TextAt(int index) =>
         index < Body.Count && Body[index] is DbusValue.Text text ? text.Value : null;
 }

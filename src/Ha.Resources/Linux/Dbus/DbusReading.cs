@@ -3,10 +3,10 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Linux.Dbus;
 
-// Values out of the bytes of a message.
+// The part of the codec that decodes values.
 internal static partial class DbusCodec
 {
-    /// <summary>Reads values one after the other, and stops at the first that is not right.</summary>
+    /// <summary>Decodes values sequentially, and records the first error.</summary>
     private ref struct Reader(ReadOnlySpan<byte> bytes, byte order, int at)
     {
         private readonly ReadOnlySpan<byte> _bytes = bytes;

@@ -2,26 +2,27 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Linux.Dbus;
 
-/// <summary>What became of a call: a closed family.</summary>
+/// <summary>The outcome of a D-Bus method call.</summary>
 internal abstract record DbusReply
 {
     private DbusReply()
     {
     }
 
-    /// <summary>The answer.</summary>
+    /// <summary>The call succeeded, and returned these values.</summary>
     public sealed record Answered(ValueList<DbusValue> Body) : DbusReply
     {
-        /// <summary>The text at a place of the answer; null for anything else.</summary>
+        /// <summary>Returns the string at the given index of the reply, or null if it is absent or is not a
+        /// string.</summary>
         public string? TextAt(int index) =>
             index < Body.Count && Body[index].Bare() is DbusValue.Text text ? text.Value : null;
     }
 
-    /// <summary>The other side refused.</summary>
-    /// <param name="Name">Name of the error, such as org.freedesktop.systemd1.NoSuchUnit.</param>
-    /// <param name="Text">What it says, safe to print.</param>
+    /// <summary>The peer returned an error.</summary>
+    /// <param name="Name">The error name, such as org.freedesktop.systemd1.NoSuchUnit.</param>
+    /// <param name="Text">The error message, sanitized for printing.</param>
     public sealed record Refused(string Name, string Text) : DbusReply;
 
-    /// <summary>The connection broke, or nobody answered in time: it may have been done, or not.</summary>
+    /// <summary>The connection broke or the call timed out, so it may or may not have taken effect.</summary>
     public sealed record Lost(string Reason) : DbusReply;
 }

@@ -1,18 +1,18 @@
 namespace Ha.Resources.Linux.Dbus;
 
-/// <summary>Types as text. Source: D-Bus specification, "Valid signatures".</summary>
+/// <summary>Parses and validates D-Bus type signatures. Source: D-Bus specification, "Valid signatures".</summary>
 internal static class DbusSignature
 {
-    /// <summary>Longest signature.</summary>
+    /// <summary>The maximum length of a signature.</summary>
     public const int MaxLength = 255;
 
-    /// <summary>Deepest nesting of arrays, and of structures, each.</summary>
+    /// <summary>The maximum nesting depth, counted separately for arrays and for structures.</summary>
     public const int MaxDepth = 32;
 
-    /// <summary>How many characters the first complete type has; 0 where there is none.</summary>
+    /// <summary>Returns the length of the first complete type in a signature, or 0 if there is no valid one.</summary>
     public static int FirstType(ReadOnlySpan<char> signature) => FirstType(signature, 0, 0, insideArray: false);
 
-    /// <summary>True for a sequence of complete types.</summary>
+    /// <summary>True if the signature is a valid sequence of complete types.</summary>
     public static bool IsValid(ReadOnlySpan<char> signature)
     {
         if (signature.Length > MaxLength)
@@ -34,7 +34,7 @@ internal static class DbusSignature
         return true;
     }
 
-    /// <summary>On which multiple of bytes a type begins.</summary>
+    /// <summary>Returns a type's alignment in bytes.</summary>
     public static int AlignmentOf(char type) => type switch
     {
         'y' or 'g' or 'v' => 1,
@@ -43,7 +43,7 @@ internal static class DbusSignature
         _ => 4,
     };
 
-    /// <summary>Bytes of a fixed type; 0 for another.</summary>
+    /// <summary>Returns the size in bytes of a fixed-size type, or 0 for any other type.</summary>
     public static int WidthOf(char type) => type switch
     {
         'y' => 1,

@@ -5,44 +5,45 @@ using Ha.Resources.Linux.Cgroups;
 
 namespace Ha.Resources.Linux.Processes;
 
-/// <summary>What a child process left behind.</summary>
-/// <param name="ExitCode">0 to 255; −1 where it did not exit by itself.</param>
-/// <param name="Signal">What ended it; 0 for none.</param>
-/// <param name="TimedOut">It was killed since its time was over.</param>
-/// <param name="Output">First part of the standard output.</param>
-/// <param name="Errors">First and last part of the standard error.</param>
-/// <param name="SpawnError">errno of a child that could not be started; 0 otherwise.</param>
-/// <param name="Took">How long it ran.</param>
+/// <summary>The result of running a child process.</summary>
+/// <param name="ExitCode">0 to 255, or -1 if the child did not exit normally.</param>
+/// <param name="Signal">The signal that terminated the child; 0 for none.</param>
+/// <param name="TimedOut">True if the child was killed because its timeout expired.</param>
+/// <param name="Output">The standard output, with the middle omitted if it is too long.</param>
+/// <param name="Errors">The standard error, with the middle omitted if it is too long.</param>
+/// <param name="SpawnError">The errno value if the child could not be started; otherwise 0.</param>
+/// <param name="Took">How long the child ran.</param>
 internal sealed record ChildEnd(
     int ExitCode, int Signal, bool TimedOut, string Output, string Errors, int SpawnError, TimeSpan Took)
 {
-    /// <summary>It said more than was kept.</summary>
+    /// <summary>True if the standard output was truncated.</summary>
     public bool IsCut { get; init; }
 
-    /// <summary>What was killed at the time-out and has not ended: it hangs in the kernel. Empty for nothing.</summary>
+    /// <summary>The processes that survived SIGKILL after the timeout because they are stuck in the kernel; empty if
+    /// there are none.</summary>
     public string Unending { get; init; } = "";
 }
 
-/// <summary>Runs a program in a process group of its own, feeds it, reads what it says up to a limit, and kills it at
-/// its time-out, with all that it started. A daemon that it leaves behind, even one that holds its output open, is no
-/// reason to wait.</summary>
+/// <summary>Runs a program in its own process group, writes its input, and captures a limited amount of its output. On
+/// timeout, the program and everything it started are killed. A background process that the program leaves behind is
+/// not waited for, even if it keeps the output pipes open.</summary>
 internal static unsafe class ChildProcess
 {
-    /// <summary>Bytes of output that are kept; what is more is read and thrown away.</summary>
+    /// <summary>The default number of output bytes to keep. Any excess is read and discarded.</summary>
     public const int KeptBytes = 64 * 1024;
 
     private const string OrdinaryScore = "0";
     private const int GraceMs = 500;
     private const int PollSliceMs = 1000;
 
-    /// <summary>Runs it on a thread of its own.</summary>
+    /// <summary>Runs a program, waiting for it on a dedicated thread.</summary>
     public static Task<ChildEnd> Run(
         string path, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> environment, string input,
         TimeSpan timeout, CancellationToken cancel, int keptBytes = KeptBytes) =>
         Run(path, arguments, environment, input, timeout, cancel, keptBytes, null, "");
 
-    /// <summary>The same for an operation on a resource, of which a later program shall know, and whose agent is heard
-    /// while it runs.</summary>
+    /// <summary>Runs a program for a resource operation. Optionally records it in the journal for the next daemon
+    /// process, logs its standard error while it runs, and places it in a cgroup.</summary>
     public static Task<ChildEnd> Run(
         string path, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> environment, string input,
         TimeSpan timeout, CancellationToken cancel, int keptBytes, OperationJournal? journal, string resource,
@@ -63,7 +64,8 @@ internal static unsafe class ChildProcess
 #pragma warning restore RS0030
         if (NativeProcess.GetNice(NativeProcess.OneProcess, 0) < 0)
         {
-            // This process may be preferred to others; what it starts is not, and has what this thread has.
+            // The daemon may run at a raised priority. A child inherits the nice value of the spawning thread, so reset
+            // it first.
             _ = NativeProcess.SetNice(NativeProcess.OneProcess, 0, 0);
         }
 
@@ -92,7 +94,7 @@ internal static unsafe class ChildProcess
             var end = Watch(pid, output, errors, start, timeout, cancel, group);
             if (end.Unending.Length == 0)
             {
-                // What hangs stays known to the next program.
+                // A process that could not be killed stays in the journal, so that a restarted daemon finds it.
                 journal?.End(pid);
             }
 
@@ -108,9 +110,9 @@ internal static unsafe class ChildProcess
         }
     }
 
-    // The kernel spares this process when memory runs out (OOMScoreAdjust= of our unit), and a child has what its
-    // parent has. A service that leaks would then be spared, too, and sshd or corosync killed for it. What the child
-    // itself has started by now is looked for once; all that comes later has its score.
+    // Resets the OOM score that the child inherits from the daemon (OOMScoreAdjust= in ha.service). Otherwise the OOM
+    // killer would spare a leaking service and kill sshd or corosync instead. Processes that the child has already
+    // forked are reset too; later ones inherit the new score.
     private static void ExpectNoMercy(int pid)
     {
         _ = KernelFile.TryWrite($"/proc/{pid}/oom_score_adj", OrdinaryScore);
@@ -171,7 +173,8 @@ internal static unsafe class ChildProcess
                     errors.Drain(true);
                     if (terminatedAt != 0)
                     {
-                        // What the agent started must not go on after its time.
+                        // Kill the rest of the process group and cgroup, so that nothing the agent started outlives the
+                        // timeout.
                         Kill(pid, group);
                     }
 
@@ -190,7 +193,7 @@ internal static unsafe class ChildProcess
         }
     }
 
-    // When it ends after all, somebody must ask for it.
+    // Reaps an unkillable child on a background thread if it eventually exits, so that it does not remain a zombie.
     private static void CollectLater(int pid) => new Thread(() =>
     {
         var end = default(NativeProcess.ChildEnd);
@@ -218,7 +221,8 @@ internal static unsafe class ChildProcess
         return result != 0 || end.ProcessId != 0;
     }
 
-    // A child reads its parameters at once or never: what does not fit into the pipe is not worth waiting for.
+    // The write is non-blocking, and input that does not fit into the pipe buffer is dropped: a child reads its
+    // parameters immediately or never.
     private static void Feed(Pipe pipe, string input)
     {
         _ = NativeProcess.Control(pipe.WriteEnd, NativeProcess.SetFlags, NativeProcess.NonBlocking);

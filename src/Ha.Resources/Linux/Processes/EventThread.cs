@@ -2,13 +2,13 @@ using System.Runtime.InteropServices;
 
 namespace Ha.Resources.Linux.Processes;
 
-/// <summary>One thread that sleeps until the kernel has something to say on any of many descriptors.</summary>
-/// <param name="name">What the thread is called.</param>
+/// <summary>A thread that polls many file descriptors and runs a callback for each one that becomes ready.</summary>
+/// <param name="name">The thread's name.</param>
 internal sealed unsafe class EventThread(string name) : IDisposable
 {
     private readonly Lock _gate = new();
 
-    // Held while something is told, so that nothing is after the end.
+    // Held while a callback runs, so that no callback runs after Dispose has returned.
     private readonly Lock _turn = new();
     private readonly Dictionary<int, (short Events, Action Happened)> _watched = [];
     private readonly List<int> _toClose = [];
@@ -16,10 +16,10 @@ internal sealed unsafe class EventThread(string name) : IDisposable
     private int _wakeWrite = -1;
     private bool _isOver;
 
-    /// <summary>Watches a descriptor from now on, and closes it at the end.</summary>
-    /// <param name="descriptor">What to poll.</param>
-    /// <param name="events">For what; see poll(2).</param>
-    /// <param name="happened">Called on the thread, each time: it must not wait.</param>
+    /// <summary>Starts watching a file descriptor and takes ownership of it.</summary>
+    /// <param name="events">The events to wait for; see poll(2).</param>
+    /// <param name="happened">Called on the polling thread each time the descriptor is ready. It must not
+    /// block.</param>
     public void Add(int descriptor, short events, Action happened)
     {
         lock (_gate)
@@ -35,8 +35,8 @@ internal sealed unsafe class EventThread(string name) : IDisposable
         }
     }
 
-    /// <summary>Watches these no more. The thread closes them, since it may be waiting for them: nobody gets their
-    /// numbers meanwhile.</summary>
+    /// <summary>Stops watching the descriptors. The polling thread closes them, so that their numbers cannot be reused
+    /// while it is still polling them.</summary>
     public void Close(IReadOnlyCollection<int> descriptors)
     {
         lock (_gate)
@@ -46,7 +46,8 @@ internal sealed unsafe class EventThread(string name) : IDisposable
         }
     }
 
-    /// <summary>Does something in a turn of its own, on whatever thread; nothing at all after the end.</summary>
+    /// <summary>Runs an action on the calling thread, mutually exclusive with the callbacks. Does nothing after
+    /// disposal.</summary>
     public void InTurn(Action action)
     {
         lock (_turn)
@@ -58,7 +59,7 @@ internal sealed unsafe class EventThread(string name) : IDisposable
         }
     }
 
-    /// <summary>Closes all. When it returns, nothing is told any more.</summary>
+    /// <summary>Stops the thread, which closes all descriptors. No callback runs after this returns.</summary>
     public void Dispose()
     {
         lock (_turn)
@@ -118,7 +119,7 @@ internal sealed unsafe class EventThread(string name) : IDisposable
         }
     }
 
-    // What to wait for now; null at the end.
+    // Closes removed descriptors and returns the current poll set, or null after disposal.
     private (NativeProcess.PollEntry[] Entries, Action[] Actions)? Next()
     {
         lock (_gate)

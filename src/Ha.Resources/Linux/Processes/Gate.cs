@@ -2,22 +2,23 @@ using System.Text.RegularExpressions;
 
 namespace Ha.Resources.Linux.Processes;
 
-/// <summary>Where an agent waits until its control group is there: a shell that reads a line and becomes the agent.
-/// </summary>
-/// <param name="Path">The shell.</param>
-/// <param name="Arguments">What it is told.</param>
+/// <summary>Holds an agent back until it has been moved into its cgroup. The agent is wrapped in a shell that reads one
+/// line from standard input and then execs the agent.</summary>
+/// <param name="Path">The shell's path.</param>
+/// <param name="Arguments">The shell's arguments.</param>
 internal sealed partial record Gate(string Path, IReadOnlyList<string> Arguments)
 {
-    /// <summary>What opens it, on the agent's standard input; the agent's own input comes after it.</summary>
+    /// <summary>The line that releases the barrier. It is written to standard input before the agent's own
+    /// input.</summary>
     public const string Word = "\n";
 
     private const string Shell = "/bin/sh";
 
     private static ReadOnlySpan<byte> NativeProgram => "\u007fELF"u8;
 
-    /// <summary>The gate before a program; null where the program would not get through as it is, and begins without
-    /// one: a shell hands on no variable whose name it could not have, and says nothing of why a program cannot be run.
-    /// </summary>
+    /// <summary>Returns a barrier for the program, or null if the program must be started without one. A shell would
+    /// drop environment variables whose names are not valid shell identifiers, and would hide the errno of a failed
+    /// exec.</summary>
     public static Gate? For(
         string path, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> environment) =>
         environment.Keys.All(name => Variable().IsMatch(name)) && CanRun(path)

@@ -1,20 +1,21 @@
 namespace Ha.Resources.Linux.Processes;
 
-/// <summary>Threads for work that waits in the kernel. No task waits for another, and a thread that is done stays a
-/// while for the next one: to make it costs as much as all else that a monitor takes of this program.</summary>
-/// <remarks>Not for work that rests on what its caller's thread has, such as another account's rights.</remarks>
+/// <summary>A thread pool for blocking work. A task never waits for a free thread, and idle threads are kept for reuse,
+/// because creating a thread costs the daemon as much as the rest of a monitor operation.</summary>
+/// <remarks>Do not use it for work that depends on per-thread state of the caller, such as a switched user
+/// ID.</remarks>
 internal sealed class KeptThreads : TaskScheduler
 {
-    // Longer than the usual time between two monitors.
+    // Longer than the usual monitor interval, so that a thread survives until the next monitor.
     private static readonly TimeSpan s_keptIdle = TimeSpan.FromSeconds(35);
 
-    // More are needed for a moment only, when everything starts at once.
+    // More threads than this are needed only briefly, when all resources start at once.
     private const int MostIdle = 32;
 
     private readonly Queue<Task> _waiting = new();
     private int _idle;
 
-    /// <summary>Those of agents.</summary>
+    /// <summary>The shared pool for running agents.</summary>
     public static KeptThreads OfAgents { get; } = new();
 
     /// <inheritdoc/>
@@ -59,7 +60,7 @@ internal sealed class KeptThreads : TaskScheduler
             _idle++;
             while (_waiting.Count == 0 && Monitor.Wait(_waiting, s_keptIdle))
             {
-                // One that was just done has taken it.
+                // Another thread that had just finished took the task first, so keep waiting.
             }
 
             _idle--;

@@ -2,17 +2,18 @@ using System.Text;
 
 namespace Ha.Resources.Linux.Processes;
 
-/// <summary>Bytes of a child as lines, each as soon as it is whole. What is too long of one is left out.</summary>
-/// <param name="line">Takes a line, without its end, and whether something of it is missing.</param>
+/// <summary>Splits a child process's output into lines and delivers each as soon as it is complete. Overlong lines are
+/// truncated.</summary>
+/// <param name="line">Receives each line without its newline, and whether it was truncated.</param>
 internal sealed class LineSplitter(Action<string, bool> line)
 {
-    /// <summary>Bytes of a line that are kept.</summary>
+    /// <summary>The maximum number of bytes kept per line.</summary>
     public const int MaxBytes = 8 * 1024;
 
     private readonly MemoryStream _begun = new();
     private bool _isCut;
 
-    /// <summary>More bytes.</summary>
+    /// <summary>Processes the next chunk of output.</summary>
     public void Take(ReadOnlySpan<byte> bytes)
     {
         while (bytes.IndexOf((byte)'\n') is >= 0 and var end)
@@ -25,7 +26,7 @@ internal sealed class LineSplitter(Action<string, bool> line)
         Keep(bytes);
     }
 
-    /// <summary>There is no more: what has no line end is a line, too.</summary>
+    /// <summary>Delivers the final line if it has no trailing newline.</summary>
     public void End()
     {
         if (_begun.Length > 0)

@@ -2,14 +2,15 @@ using System.Runtime.InteropServices;
 
 namespace Ha.Resources.Linux.Processes;
 
-/// <summary>The few system calls that a child process needs; nothing else.</summary>
+/// <summary>The libc bindings for spawning, polling, signaling and reaping child processes.</summary>
 internal static unsafe partial class NativeProcess
 {
     public const short SpawnSetGroup = 2;
     public const short SpawnSetDefaultSignals = 4;
     public const short SpawnSetSignalMask = 8;
 
-    /// <summary>The child gets what its attributes say, which is no real-time priority.</summary>
+    /// <summary>POSIX_SPAWN_SETSCHEDULER: the child uses the default scheduling policy from the spawn attributes
+    /// instead of inheriting a real-time priority.</summary>
     public const short SpawnSetScheduler = 0x20;
 
     public const int Terminate = 15;
@@ -18,22 +19,23 @@ internal static unsafe partial class NativeProcess
     public const int NonBlocking = 0x800;
     public const int SetFlags = 4;
 
-    /// <summary>F_DUPFD_CLOEXEC: another descriptor for the same, which no child gets.</summary>
+    /// <summary>F_DUPFD_CLOEXEC: duplicates a descriptor with close-on-exec set.</summary>
     public const int DuplicateClosed = 1030;
     public const int ProcessByNumber = 1;
     public const int ProcessByDescriptor = 3;
     public const int WaitExited = 4;
     public const int WaitNoHang = 1;
 
-    /// <summary>PRIO_PROCESS: a process or, by its own number, a thread.</summary>
+    /// <summary>PRIO_PROCESS: selects a process, or a single thread by its thread ID.</summary>
     public const int OneProcess = 0;
 
-    /// <summary>WNOWAIT: the child can be waited for once more, and stays a zombie until then.</summary>
+    /// <summary>WNOWAIT: reports the child's status without reaping it, so that it stays a zombie.</summary>
     public const int WaitOnlyLook = 0x01000000;
     public const short PollIn = 1;
     public const long PidfdOpenCall = 434;
 
-    /// <summary>Room for posix_spawnattr_t (336 bytes), posix_spawn_file_actions_t (80) and sigset_t (128).</summary>
+    /// <summary>A buffer size large enough for posix_spawnattr_t (336 bytes), posix_spawn_file_actions_t (80) and
+    /// sigset_t (128).</summary>
     public const int OpaqueBytes = 512;
 
     [StructLayout(LayoutKind.Sequential)]
@@ -44,7 +46,7 @@ internal static unsafe partial class NativeProcess
         public short Happened;
     }
 
-    /// <summary>siginfo_t of waitid: code and status of the child, padded to its 128 bytes.</summary>
+    /// <summary>The siginfo_t that waitid fills in, padded to its full 128 bytes.</summary>
     [StructLayout(LayoutKind.Sequential, Size = 128)]
     public struct ChildEnd
     {

@@ -4,7 +4,8 @@ using System.Text;
 
 namespace Ha.Resources.Linux.Processes;
 
-/// <summary>A pipe to or from a child, and what came through it. Its ends are closed once each.</summary>
+/// <summary>A pipe to or from a child process, with a bounded buffer of the data read from it. Closing an end twice is
+/// safe.</summary>
 internal sealed unsafe class Pipe
 {
     private const int ReadBytes = 16 * 1024;
@@ -16,9 +17,10 @@ internal sealed unsafe class Pipe
     private int _readEnd;
     private int _writeEnd;
 
-    /// <summary>Opens it.</summary>
-    /// <param name="kept">Bytes that are kept, half of them from the beginning; more is read and thrown away.</param>
-    /// <param name="lines">Takes everything while it comes; null for nobody.</param>
+    /// <summary>Creates the pipe.</summary>
+    /// <param name="kept">The number of bytes to keep, half from the start of the data and half from its end. The rest
+    /// is read and discarded.</param>
+    /// <param name="lines">Receives all data as it arrives; may be null.</param>
     public Pipe(int kept, LineSplitter? lines = null)
     {
         _lines = lines;
@@ -32,16 +34,16 @@ internal sealed unsafe class Pipe
         (_readEnd, _writeEnd) = (ends[0], ends[1]);
     }
 
-    /// <summary>Where to read; −1 once closed.</summary>
+    /// <summary>The file descriptor of the read end; -1 once closed.</summary>
     public int ReadEnd => _readEnd;
 
-    /// <summary>Where to write; −1 once closed.</summary>
+    /// <summary>The file descriptor of the write end; -1 once closed.</summary>
     public int WriteEnd => _writeEnd;
 
-    /// <summary>More came than was kept.</summary>
+    /// <summary>True if some of the data was discarded.</summary>
     public bool IsCut { get; private set; }
 
-    /// <summary>Reads what is there, without waiting for more.</summary>
+    /// <summary>Reads all available data without blocking.</summary>
     [SkipLocalsInit]
     public void Drain(bool isReady)
     {
@@ -66,7 +68,7 @@ internal sealed unsafe class Pipe
         }
     }
 
-    /// <summary>What came, as text; where there was too much, its beginning and its end.</summary>
+    /// <summary>Returns the data read so far as text, with the middle omitted if it was too long.</summary>
     public string Text()
     {
         if (!IsCut)
@@ -88,7 +90,7 @@ internal sealed unsafe class Pipe
         CloseWrite();
     }
 
-    // The beginning says what an agent is, the end why it failed.
+    // Keeps both the start and the end of the output: the start identifies the agent, and the end explains a failure.
     private void Keep(ReadOnlySpan<byte> bytes)
     {
         var room = _half - (int)_first.Length;
@@ -117,7 +119,7 @@ internal sealed unsafe class Pipe
     }
 }
 
-/// <summary>Texts as a native vector that ends with null.</summary>
+/// <summary>A null-terminated array of UTF-8 strings in native memory, as needed for argv and envp.</summary>
 internal sealed unsafe class NativeStrings : IDisposable
 {
     private readonly List<nint> _texts = [];

@@ -3,24 +3,24 @@ using System.Net;
 
 namespace Ha.Resources.Linux.Rtnetlink;
 
-/// <summary>An address comes to a device, or goes.</summary>
-/// <param name="IsNew">It comes, or its lease is renewed.</param>
-/// <param name="Device">Number of the device.</param>
-/// <param name="Address">The address.</param>
-/// <param name="Prefix">Bits of its network.</param>
-/// <param name="LeaseSeconds">How long the kernel keeps it; 0 for ever.</param>
+/// <summary>An rtnetlink message that adds, removes or lists an IP address.</summary>
+/// <param name="IsNew">True for RTM_NEWADDR (the address is added, renewed or listed); false for RTM_DELADDR.</param>
+/// <param name="Device">The interface index.</param>
+/// <param name="Prefix">The prefix length.</param>
+/// <param name="LeaseSeconds">The address's valid lifetime in seconds; 0 if it is permanent.</param>
 internal sealed record AddressMessage(bool IsNew, int Device, IPAddress Address, int Prefix, uint LeaseSeconds)
 {
-    /// <summary>IPv6: the route to its network is somebody else's, and stays as it is. Without this the route takes
-    /// over the lease.</summary>
+    /// <summary>IPv6 only: true to leave the prefix route alone (IFA_F_NOPREFIXROUTE). Otherwise the route would
+    /// inherit this address's limited lifetime.</summary>
     public bool LeavesRoute { get; init; }
 
-    /// <summary>IPv4: another address of its network came to the device before it.</summary>
+    /// <summary>IPv4 only: true if this is a secondary address, because the interface already had an address in the
+    /// same subnet.</summary>
     public bool IsSecondary { get; init; }
 }
 
-/// <summary>Addresses as rtnetlink has them. Sources: rtnetlink(7), netlink(7), linux/if_addr.h. Numbers are in the
-/// order of this kind of machine, low byte first.</summary>
+/// <summary>Encodes and decodes rtnetlink address messages, assuming a little-endian host. Sources: rtnetlink(7),
+/// netlink(7), linux/if_addr.h.</summary>
 internal static class AddressMessageCodec
 {
     public const ushort New = 20;
@@ -29,7 +29,7 @@ internal static class AddressMessageCodec
     public const ushort RequestWithAck = 5;
     public const ushort CreateOrReplace = 0x500;
 
-    /// <summary>Longest message that is written.</summary>
+    /// <summary>The maximum size of an encoded message.</summary>
     public const int MaxBytes = 128;
 
     private const ushort RequestOfAll = 0x301;
@@ -47,8 +47,8 @@ internal static class AddressMessageCodec
     private const byte Ipv4 = 2;
     private const byte Ipv6 = 10;
 
-    /// <summary>Writes a request.</summary>
-    /// <returns>How many bytes it has.</returns>
+    /// <summary>Encodes a request to add or remove an address.</summary>
+    /// <returns>The message length in bytes.</returns>
     public static int Encode(AddressMessage request, ushort flags, Span<byte> message)
     {
         var bytes = request.Address.GetAddressBytes();
@@ -74,8 +74,9 @@ internal static class AddressMessageCodec
             at = Put(message, at, FlagsAttribute, number);
             if (request.LeaseSeconds > 0)
             {
-                // ifa_cacheinfo: preferred, valid, two stamps. An IPv6 address is preferred for no time at all: so the
-                // host's own connections never come from it, nor die when it moves (RFC 6724, section 5, rule 3).
+                // ifa_cacheinfo holds the preferred lifetime, the valid lifetime and two timestamps. An IPv6 address
+                // gets a preferred lifetime of 0, so that the host's outgoing connections never use it as their source
+                // and do not break when it moves (RFC 6724, section 5, rule 3).
                 Span<byte> lease = stackalloc byte[16];
                 lease.Clear();
                 BinaryPrimitives.WriteUInt32LittleEndian(lease, isV6 ? 0 : request.LeaseSeconds);
@@ -88,8 +89,8 @@ internal static class AddressMessageCodec
         return at;
     }
 
-    /// <summary>Reads a message about an address.</summary>
-    /// <returns>False, with the reason, for anything else. Throws nothing.</returns>
+    /// <summary>Decodes an RTM_NEWADDR or RTM_DELADDR message.</summary>
+    /// <returns>False, with an error message, for any other or malformed input. Never throws.</returns>
     public static bool TryDecode(ReadOnlySpan<byte> message, out AddressMessage? request, out string error)
     {
         request = null;
@@ -146,15 +147,15 @@ internal static class AddressMessageCodec
                 type == New, BinaryPrimitives.ReadInt32LittleEndian(message[(HeaderBytes + 4)..]), address,
                 message[HeaderBytes + 1], lease)
             {
-                // The same bit says of an IPv6 address that it is a temporary one.
+                // For IPv6, the same flag bit means a temporary address instead.
                 IsSecondary = size == 4 && (flags & Secondary) != 0,
                 LeavesRoute = size == 16 && (flags & NoPrefixRoute) != 0,
             };
         return request is not null;
     }
 
-    /// <summary>Reads the kernel's answer: 0, or its error number.</summary>
-    /// <returns>False for what is no answer.</returns>
+    /// <summary>Decodes the kernel's acknowledgment (NLMSG_ERROR) into 0 or an errno value.</summary>
+    /// <returns>False if the message is not a valid acknowledgment.</returns>
     public static bool TryDecodeAnswer(ReadOnlySpan<byte> message, out int code)
     {
         code = 0;
@@ -163,14 +164,14 @@ internal static class AddressMessageCodec
             return false;
         }
 
-        // The kernel's numbers are negative; the least of all has no positive.
+        // The kernel sends a negated errno. int.MinValue is rejected because it cannot be negated.
         var number = BinaryPrimitives.ReadInt32LittleEndian(message[HeaderBytes..]);
         code = number > 0 || number == int.MinValue ? 0 : -number;
         return number <= 0 && number != int.MinValue;
     }
 
-    /// <summary>Asks for all addresses of the host.</summary>
-    /// <returns>How many bytes it has.</returns>
+    /// <summary>Encodes a request to dump all addresses of the host.</summary>
+    /// <returns>The message length in bytes.</returns>
     public static int EncodeList(Span<byte> message)
     {
         const int Length = HeaderBytes + AddressHeaderBytes;

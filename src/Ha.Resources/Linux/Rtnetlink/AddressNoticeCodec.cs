@@ -3,22 +3,21 @@ using Ha.Resources.Agents.Vip;
 
 namespace Ha.Resources.Linux.Rtnetlink;
 
-/// <summary>An address came to a device, or went: what <see cref="AddressMessage"/> says, without allocation.</summary>
-/// <param name="IsNew">It came, or its lease was renewed.</param>
-/// <param name="Device">Number of the device.</param>
-/// <param name="Address">The address.</param>
-/// <param name="PrefixLength">Bits of its network.</param>
+/// <summary>A kernel notification that an address was added or removed. It is an allocation-free counterpart of
+/// <see cref="AddressMessage"/>.</summary>
+/// <param name="IsNew">True if the address was added or renewed; false if it was removed.</param>
+/// <param name="Device">The interface index.</param>
 internal readonly record struct AddressNotice(bool IsNew, int Device, VrrpAddress Address, int PrefixLength);
 
-/// <summary>Reads what the kernel tells of addresses. Source: rtnetlink(7).</summary>
+/// <summary>Decodes the kernel's address notifications. Source: rtnetlink(7).</summary>
 internal static class AddressNoticeCodec
 {
     private const int HeaderBytes = 24;
     private const ushort AddressAttribute = 1;
     private const ushort LocalAttribute = 2;
 
-    /// <summary>Reads one.</summary>
-    /// <returns>False for anything else. Throws nothing, allocates nothing.</returns>
+    /// <summary>Decodes one notification.</summary>
+    /// <returns>False for any other or malformed message. Never throws or allocates.</returns>
     public static bool TryDecode(ReadOnlySpan<byte> message, out AddressNotice notice)
     {
         notice = default;

@@ -2,23 +2,23 @@ using System.Buffers.Binary;
 
 namespace Ha.Resources.Linux.Rtnetlink;
 
-/// <summary>What the kernel told.</summary>
+/// <summary>The kind of an rtnetlink notification.</summary>
 internal enum KernelNoticeKind
 {
-    /// <summary>A link is another one: Link.</summary>
+    /// <summary>A link's state changed; see <see cref="KernelNotice.Link"/>.</summary>
     Link,
 
-    /// <summary>An address came or went: Address.</summary>
+    /// <summary>An address was added or removed; see <see cref="KernelNotice.Address"/>.</summary>
     Address,
 
-    /// <summary>Some was lost: look at everything.</summary>
+    /// <summary>The socket buffer overflowed and notifications were lost, so all state must be reread.</summary>
     Overrun,
 }
 
-/// <summary>One of them: a value without allocation.</summary>
+/// <summary>One rtnetlink notification about a link or an address. It is a struct to avoid allocation.</summary>
 internal readonly record struct KernelNotice(KernelNoticeKind Kind, LinkState Link, AddressNotice Address);
 
-/// <summary>Hears of links and addresses from the kernel, one notice at a time.</summary>
+/// <summary>Subscribes to the kernel's link and address notifications and returns them one at a time.</summary>
 internal sealed class KernelWatch : IDisposable
 {
     private const uint LinksAndAddresses = 0x111;
@@ -28,11 +28,11 @@ internal sealed class KernelWatch : IDisposable
     private int _at;
     private int _end;
 
-    /// <summary>What is polled.</summary>
+    /// <summary>The file descriptor to poll for new notifications.</summary>
     public int Descriptor => _socket.Descriptor;
 
-    /// <summary>Takes the next.</summary>
-    /// <returns>False when there is none.</returns>
+    /// <summary>Reads the next notification without blocking.</summary>
+    /// <returns>False if there is none.</returns>
     public bool TryTake(out KernelNotice notice)
     {
         while (true)

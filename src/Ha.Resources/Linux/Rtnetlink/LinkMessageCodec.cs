@@ -3,24 +3,24 @@ using System.Text;
 
 namespace Ha.Resources.Linux.Rtnetlink;
 
-/// <summary>What the kernel says of a link.</summary>
-/// <param name="IsGone">It was deleted.</param>
-/// <param name="Device">Its number.</param>
-/// <param name="IsUp">Someone switched it on.</param>
-/// <param name="HasCarrier">Something is at the other end.</param>
+/// <summary>The state of a network interface, from an rtnetlink message.</summary>
+/// <param name="IsGone">True if the interface was deleted.</param>
+/// <param name="Device">The interface index.</param>
+/// <param name="IsUp">True if it is administratively up (IFF_UP).</param>
+/// <param name="HasCarrier">True if it is operationally up (IFF_RUNNING).</param>
 internal readonly record struct LinkState(bool IsGone, int Device, bool IsUp, bool HasCarrier);
 
-/// <summary>Links as rtnetlink has them. Sources: rtnetlink(7), linux/if_link.h. Numbers are in the order of this kind
-/// of machine, low byte first.</summary>
+/// <summary>Encodes and decodes rtnetlink link messages, assuming a little-endian host. Sources: rtnetlink(7),
+/// linux/if_link.h.</summary>
 internal static class LinkMessageCodec
 {
     public const ushort New = 16;
     public const ushort Delete = 17;
 
-    /// <summary>Longest message that is written.</summary>
+    /// <summary>The maximum size of an encoded message.</summary>
     public const int MaxBytes = 256;
 
-    /// <summary>Longest name of a device.</summary>
+    /// <summary>The maximum length of an interface name.</summary>
     public const int MaxName = 15;
 
     private const ushort RequestWithAck = 5;
@@ -37,12 +37,13 @@ internal static class LinkMessageCodec
     private const ushort InfoData = 2;
     private const ushort MacvlanMode = 1;
 
-    // Devices on one parent do not hear each other; keepalived uses the same.
+    // MACVLAN_MODE_PRIVATE: macvlan interfaces on the same parent do not receive each other's traffic. keepalived uses
+    // the same mode.
     private const uint Private = 1;
 
-    /// <summary>A request for a device with a hardware address of its own on another one. It is switched off at first.
-    /// </summary>
-    /// <returns>How many bytes it has.</returns>
+    /// <summary>Encodes a request to create a macvlan interface with the given MAC address on a parent interface. The
+    /// new interface is initially down.</summary>
+    /// <returns>The message length in bytes.</returns>
     public static int EncodeMacvlan(string name, int parent, ReadOnlySpan<byte> hardware, Span<byte> message)
     {
         Must.Hold(name.Length <= MaxName);
@@ -67,16 +68,16 @@ internal static class LinkMessageCodec
         return End(message, at);
     }
 
-    /// <summary>A request to switch a device on or off.</summary>
+    /// <summary>Encodes a request to set an interface up or down.</summary>
     public static int EncodeSwitch(int device, bool isUp, Span<byte> message) =>
         End(message, Begin(message, New, RequestWithAck, device, isUp ? Up : 0, Up));
 
-    /// <summary>A request to delete a device.</summary>
+    /// <summary>Encodes a request to delete an interface.</summary>
     public static int EncodeDelete(int device, Span<byte> message) =>
         End(message, Begin(message, Delete, RequestWithAck, device, 0, 0));
 
-    /// <summary>Reads what the kernel says of a link.</summary>
-    /// <returns>False for anything else. Throws nothing, allocates nothing.</returns>
+    /// <summary>Decodes an RTM_NEWLINK or RTM_DELLINK message.</summary>
+    /// <returns>False for any other message. Never throws or allocates.</returns>
     public static bool TryDecode(ReadOnlySpan<byte> message, out LinkState state)
     {
         state = default;

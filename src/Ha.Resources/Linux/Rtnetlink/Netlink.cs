@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace Ha.Resources.Linux.Rtnetlink;
 
-/// <summary>The few rtnetlink messages that addresses need. Source: rtnetlink(7), linux/if_addr.h.</summary>
+/// <summary>Adds, removes and lists IP addresses through rtnetlink. Source: rtnetlink(7), linux/if_addr.h.</summary>
 internal static partial class Netlink
 {
     public const int Exists = 17;
@@ -12,19 +12,20 @@ internal static partial class Netlink
 
     private const int MaxTries = 5;
 
-    /// <summary>Adds an address or renews its lease.</summary>
-    /// <returns>0, or the kernel's error number.</returns>
+    /// <summary>Adds an address or renews its lifetime.</summary>
+    /// <returns>0 on success, otherwise an errno value.</returns>
     public static int Add(AddressMessage address) =>
         Change(address, AddressMessageCodec.RequestWithAck | AddressMessageCodec.CreateOrReplace);
 
-    /// <summary>Takes an address away.</summary>
-    /// <returns>0, or the kernel's error number.</returns>
+    /// <summary>Removes an address.</summary>
+    /// <returns>0 on success, otherwise an errno value.</returns>
     public static int Delete(int device, IPAddress address, int prefix) =>
         Change(new AddressMessage(false, device, address, prefix, 0), AddressMessageCodec.RequestWithAck);
 
-    /// <summary>All addresses of this host, in the kernel's order: an address stands there once for each prefix length
-    /// and each device that it is set with. Link-local ones have no scope: their device says it.</summary>
-    /// <param name="error">0, or the kernel's error number: then nothing is known.</param>
+    /// <summary>Returns all addresses of this host in the kernel's order. An address appears once for each combination
+    /// of interface and prefix length. Link-local addresses have no scope ID; their interface index provides
+    /// it.</summary>
+    /// <param name="error">0 on success. Otherwise an errno value, and the returned list is not valid.</param>
     public static IReadOnlyList<AddressMessage> List(out int error)
     {
         using var socket = new NetlinkSocket();
@@ -47,7 +48,7 @@ internal static partial class Netlink
         return found;
     }
 
-    /// <summary>The number of a device; 0 for none of that name.</summary>
+    /// <summary>Returns an interface's index, or 0 if there is no interface with that name.</summary>
     public static int IndexOf(string device) => (int)NameToIndex(device);
 
     private static int Change(AddressMessage request, ushort flags)

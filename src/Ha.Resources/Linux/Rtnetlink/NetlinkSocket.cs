@@ -4,11 +4,10 @@ using System.Runtime.InteropServices;
 
 namespace Ha.Resources.Linux.Rtnetlink;
 
-/// <summary>A connection to the kernel's routing part that stays open. One thread at a time. Source: netlink(7).
-/// </summary>
+/// <summary>A reusable netlink socket, by default for rtnetlink. It is not thread-safe. Source: netlink(7).</summary>
 internal sealed unsafe partial class NetlinkSocket : IDisposable
 {
-    /// <summary>EINTR: ask again.</summary>
+    /// <summary>EINTR, which means that the request should be retried.</summary>
     public const int Interrupted = 4;
 
     private const int Family = 16;
@@ -28,16 +27,17 @@ internal sealed unsafe partial class NetlinkSocket : IDisposable
     private readonly byte* _answer = (byte*)NativeMemory.Alloc(AnswerBytes);
     private uint _sequence;
 
-    /// <summary>Opens it for requests, or, with groups, for what the kernel tells.</summary>
-    /// <param name="groups">0, or a sum of RTMGRP numbers: links 1, IPv4 addresses 0x10, IPv6 addresses 0x100.</param>
-    /// <param name="protocol">A NETLINK number, for another part of the kernel than routing.</param>
+    /// <summary>Opens a socket for requests or, if multicast groups are given, for notifications.</summary>
+    /// <param name="groups">0, or a mask of RTMGRP values: 1 for links, 0x10 for IPv4 addresses, 0x100 for IPv6
+    /// addresses.</param>
+    /// <param name="protocol">The NETLINK_* protocol number; 0 is NETLINK_ROUTE.</param>
     public NetlinkSocket(uint groups = 0, int protocol = 0)
     {
         Descriptor = OpenSocket(Family, SocketRaw | CloseOnExec | (groups == 0 ? 0 : NonBlocking), protocol);
         OpenError = Descriptor < 0 ? Marshal.GetLastPInvokeError() : 0;
         if (groups != 0 && Descriptor >= 0)
         {
-            // sockaddr_nl: family, port 0 for the kernel to choose, groups.
+            // sockaddr_nl: the family, the port ID (0 lets the kernel assign one), and the multicast groups.
             var address = stackalloc uint[3] { Family, 0, groups };
             OpenError = BindSocket(Descriptor, address, 12) < 0 ? Marshal.GetLastPInvokeError() : 0;
             var size = EventBufferBytes;
@@ -45,14 +45,15 @@ internal sealed unsafe partial class NetlinkSocket : IDisposable
         }
     }
 
-    /// <summary>What is polled.</summary>
+    /// <summary>The socket's file descriptor, for polling.</summary>
     public int Descriptor { get; }
 
-    /// <summary>0, or why it is not open.</summary>
+    /// <summary>0 if the socket was opened successfully, otherwise an errno value.</summary>
     public int OpenError { get; }
 
-    /// <summary>Asks for a change and waits for the answer. The sequence number is written into the message.</summary>
-    /// <returns>0, or the kernel's error number.</returns>
+    /// <summary>Sends a request and waits for the kernel's acknowledgment. The sequence number is written into the
+    /// message.</summary>
+    /// <returns>0 on success, otherwise an errno value.</returns>
     public int Ask(Span<byte> message)
     {
         if (OpenError != 0)
@@ -70,7 +71,7 @@ internal sealed unsafe partial class NetlinkSocket : IDisposable
             }
         }
 
-        // An answer to an older request, if one was left, is not ours.
+        // Skip any leftover replies to earlier requests.
         for (var count = 0; count < MaxAnswers; count++)
         {
             var length = (int)Receive(Descriptor, _answer, AnswerBytes, 0);
@@ -89,8 +90,9 @@ internal sealed unsafe partial class NetlinkSocket : IDisposable
         return ProtocolError;
     }
 
-    /// <summary>Asks for a list, and hands over its messages.</summary>
-    /// <returns>0, or the kernel's error number; <see cref="Interrupted"/> when the list changed meanwhile.</returns>
+    /// <summary>Sends a dump request and passes each message of the reply to the callback.</summary>
+    /// <returns>0 on success, otherwise an errno value; <see cref="Interrupted"/> if the data changed during the
+    /// dump.</returns>
     public int AskForAll(Span<byte> message, ReadOnlySpanAction<byte, int> take)
     {
         if (OpenError != 0)
@@ -145,8 +147,9 @@ internal sealed unsafe partial class NetlinkSocket : IDisposable
         return ProtocolError;
     }
 
-    /// <summary>Takes what the kernel tells, if there is something.</summary>
-    /// <returns>Empty when there is nothing; <paramref name="isOverrun"/> says that some was lost.</returns>
+    /// <summary>Reads pending notifications without blocking.</summary>
+    /// <returns>The raw messages, or empty if there are none. <paramref name="isOverrun"/> is true if notifications
+    /// were lost.</returns>
     public ReadOnlySpan<byte> TakeEvents(out bool isOverrun)
     {
         var length = (int)Receive(Descriptor, _answer, AnswerBytes, 0);

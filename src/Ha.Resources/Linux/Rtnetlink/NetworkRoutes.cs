@@ -5,21 +5,20 @@ using Ha.Resources.Agents.Vip;
 
 namespace Ha.Resources.Linux.Rtnetlink;
 
-/// <summary>Whose the route to an interface's IPv6 network is. The kernel makes one with the first address of a
-/// network, and gives it that address's lifetime; a lease that took over the host's own route would end the host's
-/// network.
-/// Source: the kernel's /proc/net/ipv6_route, linux/ipv6_route.h.</summary>
+/// <summary>Determines whether the host has its own IPv6 prefix route on an interface. The kernel gives a prefix route
+/// the lifetime of the address that it was added for, so a virtual IP with a limited lifetime could make the host's own
+/// route expire. Source: the kernel's /proc/net/ipv6_route, linux/ipv6_route.h.</summary>
 internal static class NetworkRoutes
 {
     private const string File = "/proc/net/ipv6_route";
     private const uint Expires = 0x00400000;
     private const uint OfRouterAdvertisement = 0x00040000;
 
-    /// <summary>True when the network is on this interface whether or not a leased address is: then such an address
-    /// must leave the route alone.</summary>
-    /// <param name="device">Name of the interface.</param>
-    /// <param name="address">An address of the network.</param>
-    /// <param name="prefix">Bits of the network.</param>
+    /// <summary>True if the interface has a route to the network that does not depend on a virtual IP. A virtual IP
+    /// must then leave that route alone.</summary>
+    /// <param name="device">The interface name.</param>
+    /// <param name="address">Any address in the network.</param>
+    /// <param name="prefix">The prefix length.</param>
     public static bool IsHostsOwn(string device, IPAddress address, int prefix)
     {
         if (address.AddressFamily != AddressFamily.InterNetworkV6 || prefix == 128)
@@ -33,12 +32,13 @@ internal static class NetworkRoutes
         }
         catch (IOException)
         {
-            // Without IPv6 there is no such table, and nothing to protect.
+            // The file does not exist if IPv6 is disabled, and then there is no route to protect.
             return false;
         }
     }
 
-    /// <summary>The same, for lines of the kernel's table.</summary>
+    /// <summary>True if the given lines of /proc/net/ipv6_route contain a route to the network that is permanent or was
+    /// learned from a router advertisement.</summary>
     public static bool IsHostsOwn(IEnumerable<string> lines, string device, IPAddress address, int prefix)
     {
         var network = Convert.ToHexStringLower(VipChecks.NetworkOf(address, prefix).BaseAddress.GetAddressBytes());

@@ -3,128 +3,131 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Vrrp.Config.Routes;
 
-/// <summary>A network, or a single address.</summary>
-/// <param name="Address">Its first address.</param>
-/// <param name="Length">Bits that all of its addresses share.</param>
+/// <summary>An IP network, or a single address.</summary>
+/// <param name="Address">The network's base address.</param>
+/// <param name="Length">The prefix length in bits.</param>
 public sealed record NetworkPrefix(IPAddress Address, int Length);
 
-/// <summary>A way to the next router.</summary>
-/// <param name="Via">The next router; null where the network is on the link itself.</param>
-/// <param name="Device">The interface; empty where the kernel finds it by the next router.</param>
-/// <param name="Weight">1 to 256: its share where there are several.</param>
-/// <param name="IsOnLink">The next router counts as reachable, whatever the interface's networks are.</param>
+/// <summary>A next hop of a route.</summary>
+/// <param name="Via">The gateway; null if the network is directly connected.</param>
+/// <param name="Device">The network interface; empty to let the kernel choose it from the gateway.</param>
+/// <param name="Weight">The hop's share of the traffic in a multipath route, 1 to 256.</param>
+/// <param name="IsOnLink">True if the gateway counts as directly reachable even if it is in none of the interface's
+/// subnets.</param>
 public sealed record RouteHop(IPAddress? Via, string Device, int Weight, bool IsOnLink);
 
-/// <summary>A number that the kernel keeps with a route, such as its mtu.</summary>
-/// <param name="Number">RTAX number.</param>
+/// <summary>A kernel route metric, such as the MTU.</summary>
+/// <param name="Number">The RTAX_* attribute number.</param>
 /// <param name="Value">The value.</param>
-/// <param name="IsLocked">The kernel's own findings do not change it.</param>
+/// <param name="IsLocked">True if the kernel must not update the value, for example by path MTU discovery.</param>
 public sealed record RouteMetric(int Number, uint Value, bool IsLocked);
 
-/// <summary>Where a route stands among others to the same network.</summary>
+/// <summary>Where a route is inserted relative to existing routes to the same network.</summary>
 public enum RoutePlace
 {
-    /// <summary>Before them.</summary>
+    /// <summary>Before the existing routes (<c>ip route prepend</c>).</summary>
     First,
 
-    /// <summary>After them.</summary>
+    /// <summary>After the existing routes (<c>ip route append</c>).</summary>
     Last,
 
-    /// <summary>It is set only where there is none.</summary>
+    /// <summary>Only if no such route exists (<c>ip route add</c>).</summary>
     Alone,
 }
 
-/// <summary>A route, in the meaning of `ip route add`.</summary>
+/// <summary>A kernel route, as specified to <c>ip route add</c>.</summary>
 public sealed record Route
 {
-    /// <summary>unicast, local, blackhole, unreachable, prohibit or throw.</summary>
+    /// <summary>The route type: unicast, local, blackhole, unreachable, prohibit or throw.</summary>
     public string Kind { get; init; } = "unicast";
 
-    /// <summary>Where it leads.</summary>
+    /// <summary>The destination network.</summary>
     public required NetworkPrefix To { get; init; }
 
-    /// <summary>Over whom: several share the load; none where packets end here.</summary>
+    /// <summary>The next hops. Several hops share the load; types such as blackhole have none.</summary>
     public ValueList<RouteHop> Hops { get; init; } = [];
 
-    /// <summary>The address that this host's own connections come from; null for the kernel's choice.</summary>
+    /// <summary>The preferred source address for locally generated packets; null to let the kernel choose.</summary>
     public IPAddress? Source { get; init; }
 
-    /// <summary>Name or number of its table.</summary>
+    /// <summary>The name or number of the routing table.</summary>
     public string Table { get; init; } = "main";
 
-    /// <summary>The lower the better; 0 where nobody said.</summary>
+    /// <summary>The route's metric, where lower is preferred; 0 if not specified.</summary>
     public uint Priority { get; init; }
 
-    /// <summary>For packets with this type of service; 0 for all.</summary>
+    /// <summary>The type of service (TOS) that packets must have; 0 matches all.</summary>
     public byte Service { get; init; }
 
-    /// <summary>How far away it leads; null for what follows from the rest.</summary>
+    /// <summary>The route scope (global, link, host and so on) as the kernel's number; null to derive it from the other
+    /// fields.</summary>
     public byte? Scope { get; init; }
 
-    /// <summary>What the kernel keeps with it.</summary>
+    /// <summary>The route's kernel metrics, such as the MTU.</summary>
     public ValueList<RouteMetric> Metrics { get; init; } = [];
 
-    /// <summary>Where it stands.</summary>
+    /// <summary>Where the route is inserted relative to existing routes to the same network.</summary>
     public RoutePlace Place { get; init; }
 }
 
-/// <summary>From and to, both in it.</summary>
+/// <summary>An inclusive range of numbers.</summary>
 public sealed record NumberRange(uint First, uint Last);
 
-/// <summary>A rule that says which packets a table is for, in the meaning of `ip rule add`.</summary>
+/// <summary>A routing policy rule, as specified to <c>ip rule add</c>.</summary>
 public sealed record RoutingRule
 {
-    /// <summary>It is about IPv6.</summary>
+    /// <summary>True for an IPv6 rule.</summary>
     public bool IsIpv6 { get; init; }
 
-    /// <summary>It holds for packets for which the rest does not.</summary>
+    /// <summary>True if the selector is inverted, so that the rule applies to packets that do not match.</summary>
     public bool IsNot { get; init; }
 
-    /// <summary>Where they come from; null for anywhere.</summary>
+    /// <summary>The source network to match; null for any.</summary>
     public NetworkPrefix? From { get; init; }
 
-    /// <summary>Where they go; null for anywhere.</summary>
+    /// <summary>The destination network to match; null for any.</summary>
     public NetworkPrefix? To { get; init; }
 
-    /// <summary>table, goto, blackhole, unreachable or prohibit.</summary>
+    /// <summary>The rule's action: table, goto, blackhole, unreachable or prohibit.</summary>
     public string Action { get; init; } = "table";
 
-    /// <summary>Name or number of the table; empty for none.</summary>
+    /// <summary>The name or number of the routing table; empty for none.</summary>
     public string Table { get; init; } = "";
 
-    /// <summary>The rule that is looked at next.</summary>
+    /// <summary>For the goto action: the priority of the rule to jump to.</summary>
     public uint GoTo { get; init; }
 
-    /// <summary>Its place among the rules: the lowest is looked at first; null where nobody said.</summary>
+    /// <summary>The rule's priority, where the lowest number is evaluated first; null if not specified.</summary>
     public uint? Priority { get; init; }
 
-    /// <summary>Packets that came by this interface; empty for all.</summary>
+    /// <summary>The incoming interface to match (iif); empty for any.</summary>
     public string Input { get; init; } = "";
 
-    /// <summary>Packets of sockets that are bound to this interface; empty for all.</summary>
+    /// <summary>Matches packets from sockets bound to this interface (oif); empty for any.</summary>
     public string Output { get; init; } = "";
 
-    /// <summary>Packets with this mark; null for all.</summary>
+    /// <summary>The firewall mark to match (fwmark); null for any.</summary>
     public uint? Mark { get; init; }
 
-    /// <summary>The bits of the mark that count.</summary>
+    /// <summary>The mask applied to the firewall mark.</summary>
     public uint Mask { get; init; } = uint.MaxValue;
 
-    /// <summary>Packets with this type of service; 0 for all.</summary>
+    /// <summary>The type of service (TOS) to match; 0 for any.</summary>
     public byte Service { get; init; }
 
-    /// <summary>Number of their protocol; 0 for all.</summary>
+    /// <summary>The IP protocol number to match; 0 for any.</summary>
     public byte Protocol { get; init; }
 
-    /// <summary>Ports that they come from.</summary>
+    /// <summary>The source ports to match; null for any.</summary>
     public NumberRange? SourcePorts { get; init; }
 
-    /// <summary>Ports that they go to.</summary>
+    /// <summary>The destination ports to match; null for any.</summary>
     public NumberRange? TargetPorts { get; init; }
 
-    /// <summary>Packets of these users.</summary>
+    /// <summary>The user IDs to match (uidrange); null for any.</summary>
     public NumberRange? Users { get; init; }
 
-    /// <summary>Routes of the table that are no longer than this do not count; null for all count.</summary>
+    /// <summary>Ignores routes whose prefix length is at most this value (suppress_prefixlength); null to ignore
+    /// none.</summary>
     public uint? LongerThan { get; init; }
 }

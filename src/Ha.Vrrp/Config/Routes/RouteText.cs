@@ -3,8 +3,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Vrrp.Config.Routes;
 
-/// <summary>Reads a route in the words of `ip route add`, and in those that keepalived has beside them (gw, or).
-/// Source: ip-route(8), keepalived.conf(5).</summary>
+/// <summary>Parses a route in the syntax of <c>ip route add</c>, plus keepalived's extra keywords <c>gw</c> and
+/// <c>or</c>. See ip-route(8) and keepalived.conf(5).</summary>
 public static class RouteText
 {
     private static readonly Dictionary<string, int> s_metrics = new(StringComparer.Ordinal)
@@ -18,8 +18,8 @@ public static class RouteText
         ["global"] = 0, ["site"] = 200, ["link"] = 253, ["host"] = 254, ["nowhere"] = 255,
     };
 
-    /// <summary>Reads it.</summary>
-    /// <returns>The route; or null, and what is wrong with it.</returns>
+    /// <summary>Parses a route.</summary>
+    /// <returns>The route and an empty string, or null and an error message.</returns>
     public static (Route? Route, string Problem) Read(string text)
     {
         var reading = new Reading(new WordCursor(text));

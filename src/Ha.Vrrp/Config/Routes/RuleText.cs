@@ -1,6 +1,7 @@
 namespace Ha.Vrrp.Config.Routes;
 
-/// <summary>Reads a rule in the words of `ip rule add`. Source: ip-rule(8), keepalived.conf(5).</summary>
+/// <summary>Parses a routing policy rule in the syntax of <c>ip rule add</c>. See ip-rule(8) and
+/// keepalived.conf(5).</summary>
 public static class RuleText
 {
     private static readonly Dictionary<string, byte> s_protocols = new(StringComparer.OrdinalIgnoreCase)
@@ -8,8 +9,8 @@ public static class RuleText
         ["icmp"] = 1, ["tcp"] = 6, ["udp"] = 17, ["gre"] = 47, ["esp"] = 50, ["ipv6-icmp"] = 58, ["icmpv6"] = 58, ["sctp"] = 132,
     };
 
-    /// <summary>Reads it.</summary>
-    /// <returns>The rule; or null, and what is wrong with it.</returns>
+    /// <summary>Parses a rule.</summary>
+    /// <returns>The rule and an empty string, or null and an error message.</returns>
     public static (RoutingRule? Rule, string Problem) Read(string text)
     {
         var words = new WordCursor(text);
@@ -27,7 +28,7 @@ public static class RuleText
         return words.Problem.Length > 0 ? (null, words.Problem) : (rule with { IsIpv6 = words.IsIpv6 ?? false }, "");
     }
 
-    // "from all" says nothing more than no "from".
+    // Returns null for a zero-length prefix, because "from all" is the same as no "from".
     private static NetworkPrefix? Part(NetworkPrefix? prefix) => prefix is { Length: > 0 } ? prefix : null;
 
     private static RoutingRule? Take(string word, RoutingRule rule, WordCursor words)

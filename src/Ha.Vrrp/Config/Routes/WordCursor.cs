@@ -4,27 +4,28 @@ using System.Net.Sockets;
 
 namespace Ha.Vrrp.Config.Routes;
 
-/// <summary>Goes through the words of a route or a rule. The first mistake is kept, and ends it.</summary>
+/// <summary>Reads the words of a route or routing rule one at a time. The first error is recorded and ends the
+/// parsing.</summary>
 internal sealed class WordCursor(string text)
 {
     private readonly string[] _words = text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
     private int _at;
 
-    /// <summary>What is wrong; empty while nothing is.</summary>
+    /// <summary>The first error; empty if there is none.</summary>
     public string Problem { get; private set; } = "";
 
-    /// <summary>AF_INET6 or AF_INET, once a word has said it.</summary>
+    /// <summary>The address family; null until an address, "inet" or "inet6" has determined it.</summary>
     public bool? IsIpv6 { get; private set; }
 
-    /// <summary>The next word.</summary>
-    /// <returns>False at the end, and after a mistake.</returns>
+    /// <summary>Reads the next word.</summary>
+    /// <returns>False at the end of the text or after an error.</returns>
     public bool TryNext(out string word)
     {
         word = Problem.Length == 0 && _at < _words.Length ? _words[_at++] : "";
         return word.Length > 0;
     }
 
-    /// <summary>Takes the next word if it is this one.</summary>
+    /// <summary>Consumes the next word and returns true if it equals <paramref name="word"/>.</summary>
     public bool Skip(string word)
     {
         var isThere = _at < _words.Length && _words[_at] == word;
@@ -32,10 +33,10 @@ internal sealed class WordCursor(string text)
         return isThere;
     }
 
-    /// <summary>The first mistake counts.</summary>
+    /// <summary>Records an error, unless one is already recorded.</summary>
     public void Wrong(string problem) => Problem = Problem.Length == 0 ? problem : Problem;
 
-    /// <summary>The word after <paramref name="of"/>.</summary>
+    /// <summary>Reads the argument of the keyword <paramref name="of"/>.</summary>
     public string Text(string of)
     {
         if (!TryNext(out var word))
@@ -46,7 +47,7 @@ internal sealed class WordCursor(string text)
         return word;
     }
 
-    /// <summary>An interface's name.</summary>
+    /// <summary>Reads a network interface name.</summary>
     public string Device(string of)
     {
         var name = Text(of);
@@ -58,7 +59,7 @@ internal sealed class WordCursor(string text)
         return name;
     }
 
-    /// <summary>A number, also one such as 0x10.</summary>
+    /// <summary>Reads a number. The prefix 0x selects hexadecimal.</summary>
     public uint Number(string of, uint most = uint.MaxValue, bool isHexadecimal = false)
     {
         var word = Text(of);
@@ -71,7 +72,7 @@ internal sealed class WordCursor(string text)
         return 0;
     }
 
-    /// <summary>A number, or two with a minus between them.</summary>
+    /// <summary>Reads a single number or a range such as 10-20.</summary>
     public NumberRange Range(string of, uint most = uint.MaxValue)
     {
         var word = Text(of);
@@ -86,7 +87,7 @@ internal sealed class WordCursor(string text)
         return new NumberRange(0, 0);
     }
 
-    /// <summary>A mark, perhaps with the bits that count: 24 or 24/0xff.</summary>
+    /// <summary>Reads a firewall mark with an optional mask: 24 or 24/0xff.</summary>
     public (uint Mark, uint Mask) Mark(string of)
     {
         var word = Text(of);
@@ -101,7 +102,7 @@ internal sealed class WordCursor(string text)
         return (0, 0);
     }
 
-    /// <summary>An address without a length.</summary>
+    /// <summary>Reads an IP address without a prefix length.</summary>
     public IPAddress? Address(string of)
     {
         var word = Text(of);
@@ -120,7 +121,7 @@ internal sealed class WordCursor(string text)
         return null;
     }
 
-    /// <summary>A network as a word says it, or the whole of a family for "default".</summary>
+    /// <summary>Parses a network prefix. The words "default", "any" and "all" yield a zero-length prefix.</summary>
     public NetworkPrefix? Prefix(string word)
     {
         if (word is "default" or "any" or "all")
@@ -153,7 +154,7 @@ internal sealed class WordCursor(string text)
         return Same(address) ? new NetworkPrefix(address, length) : null;
     }
 
-    /// <summary>"inet" or "inet6" was said.</summary>
+    /// <summary>Sets the address family from the word "inet" or "inet6".</summary>
     public void Family(string word) => _ = Same(word == "inet6" ? IPAddress.IPv6Any : IPAddress.Any);
 
     private static IPAddress Begin(IPAddress address, int length)
@@ -168,7 +169,8 @@ internal sealed class WordCursor(string text)
         return new IPAddress(bytes);
     }
 
-    // 10.1 is an address to the parser, and a mistake to people.
+    // IPAddress.TryParse accepts short forms such as 10.1, which are almost always typos, so IPv4 addresses must have
+    // four parts.
     private static bool TryAddress(string word, out IPAddress address)
     {
         var isWhole = word.Contains(':', StringComparison.Ordinal) || word.Count(letter => letter == '.') == 3;
