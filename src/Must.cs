@@ -20,7 +20,7 @@ internal static class Must
         if (!condition)
         {
             throw new InvalidOperationException(
-                $"broken promise in {Path.GetFileName(file)}:{line} ({member}): {expression}");
+                $"assertion failed in {Path.GetFileName(file)}:{line} ({member}): {expression}");
         }
     }
 }

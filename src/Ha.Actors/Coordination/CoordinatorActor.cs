@@ -88,6 +88,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
                 return;
             case ChangeAnswer answered:
                 _underWay--;
+                Must.Hold(_underWay >= 0);
                 if (answered.Outcome is ChangeOutcome.Fail fail)
                 {
                     // The refused change may have contained notifications that are recorded as sent, so reset the
@@ -198,6 +199,8 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
     private void CarryOut(
         ReplicaView view, Plan plan, ValueList<CibChange> changes, NoticeMemory notices, long onlyIn)
     {
+        Must.Hold(_underWay == 0 && view.IsCoordinator);
+        Must.Hold(onlyIn == 0 || CoordinatorMachine.MayStandBehind(changes));
         _notices = notices;
         _restsUntil = Context.Now + s_rest;
         _recheckAt = Earliest(plan.Graph.RecheckAt, plan.Graph.Actions

@@ -342,6 +342,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             return;
         }
 
+        Must.Hold(next.IsHarmless || (_view is { Epoch: EpochState.Active active } && next.Epoch == active.Number));
         var intent = queue.Dequeue().Intent;
 
         _running.Add(intent.Id, intent);

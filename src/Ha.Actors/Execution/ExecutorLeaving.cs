@@ -32,6 +32,7 @@ public sealed partial class ExecutorActor
                 StopAlone();
                 break;
             case LeaveStep.SayGone:
+                Must.Hold(_departure.IsClosed);
                 _recurring.Cancel(_ => true);
                 _queued.Clear();
                 Ask(new CibChange.LeaveNode(_self, Now));
@@ -92,6 +93,7 @@ public sealed partial class ExecutorActor
 
         foreach (var intent in stops)
         {
+            Must.Hold(intent.Node == _self && intent.Entry.Operation is "stop" or "demote");
             if (!_running.Values.Any(running => running.ResourceId == intent.ResourceId))
             {
                 Enqueue(intent);

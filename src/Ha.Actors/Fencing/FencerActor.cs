@@ -312,6 +312,8 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
 
     private void Start(Work work, TimeSpan delay)
     {
+        Must.Hold(!_work.ContainsKey(work.Target) && !_busy.Contains(work.Target));
+        Must.Hold(work.IsForEpoch || (_view is { IsActive: true } && work.Target != _self));
         _work[work.Target] = work;
         if (delay == TimeSpan.Zero || work.Progress.Steps.IsEmpty)
         {

@@ -258,6 +258,7 @@ public sealed class WatchdogActor(IActorRef replica, NodeHands hands, NodeWatchd
             }
         }
 
+        Must.Hold(next is null || _open.Contains(next.Value));
         _isAsking = true;
         replica.Tell(new ReplicaMessage.Propose(
             $"{hands.Config.Incarnation}-w{_requests++}", _self,

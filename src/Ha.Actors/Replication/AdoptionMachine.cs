@@ -33,6 +33,7 @@ internal static class AdoptionMachine
     /// base sends it.</summary>
     public static ReplicaState Begin(Turn turn, ReplicaState state, ReplicaPhase.Promising promising)
     {
+        Must.Hold(promising.Promises.ContainsKey(state.Local!.Value.NodeId));
         // All members sort the same promises in the same way, so they choose the same base. The epoch must come before
         // the index.
         var (baseNode, best) = promising.Promises
@@ -186,6 +187,7 @@ internal static class AdoptionMachine
         Turn turn, ReplicaState state, ReplicaPhase.Adopting adopting, long keepThrough, LogSnapshot? snapshot,
         ValueList<LogEntry> entries)
     {
+        Must.Hold(!adopting.HasAdopted && adopting.Epoch == state.Log.Meta.Promised);
         var present = adopting.Promises.Keys.Select(state.NameOf).ToHashSet(StringComparer.Ordinal);
         // A node that promised this epoch is running again, so it must no longer count as fenced.
         var meta = state.Log.Meta with

@@ -45,6 +45,8 @@ internal static class CommitMachine
     /// first entry, which names the members and the coordinator.</summary>
     public static ReplicaState Begin(Turn turn, ReplicaState state, ReplicaPhase.Adopting adopting)
     {
+        Must.Hold(adopting is { HasAdopted: true, HasMissed: false });
+        Must.Hold(state.Log.Meta.LogEpoch == adopting.Epoch);
         var working = new ReplicaPhase.Working(
             adopting.View, adopting.Epoch, adopting.FenceBasis, adopting.Promises, adopting.Adopted,
             ImmutableSortedDictionary<uint, ClusterMessage.Persisted>.Empty, adopting.Sequencer, state.Log.LastIndex,
@@ -151,6 +153,7 @@ internal static class CommitMachine
         Turn turn, ReplicaState state, string requestId, string principal, ReadOnlyMemory<byte> change)
     {
         var working = (ReplicaPhase.Working)state.Phase;
+        Must.Hold(working.Sequencer == state.Local!.Value.NodeId);
         // Deduplicate: a member sends its waiting requests again in each new epoch, and clients retry with the same
         // request ID.
         if (state.Log.Knows(requestId) || working.OnTheirWay.Contains(requestId))
@@ -361,6 +364,7 @@ internal static class CommitMachine
     /// waiting clients.</summary>
     private static ReplicaState Advance(Turn turn, ReplicaState state, long reached)
     {
+        Must.Hold(reached > state.Log.CommitIndex && reached <= state.Log.LastIndex);
         var log = state.Log;
         var changes = new List<CommittedChange>();
         var working = (ReplicaPhase.Working)state.Phase;

@@ -177,6 +177,8 @@ internal static class FormationMachine
         // promise is sent only from OnPromiseSaved.
         var flushed = CommitMachine.Flush(turn, state);
         var promised = flushed.Log.Meta with { Promised = message.Epoch, ClusterId = message.ClusterId };
+        Must.Hold(promised.Promised > meta.Promised);
+        Must.Hold(flushed.Log.IssuedIndex == flushed.Log.LastIndex);
         turn.Write(new StoreWrite.SavePromise(promised, view.Key));
         return flushed with
         {
@@ -199,6 +201,7 @@ internal static class FormationMachine
         if (state.Phase is ReplicaPhase.Promising promising && promising.View.Key == saved.View
             && promising.Epoch == saved.Meta.Promised)
         {
+            Must.Hold(state.Log.IssuedIndex == state.Log.LastIndex);
             turn.Send(new ClusterMessage.Promise(
                 saved.View, promising.Epoch, promising.Proposer, turn.Config.Incarnation, state.Log.Position));
         }
@@ -395,6 +398,8 @@ internal static class FormationMachine
         Turn turn, ReplicaState state, ReplicaPhase.Gathering gathering, List<uint> answered, ValueList<uint> learners,
         ValueList<string> basis)
     {
+        Must.Hold(state.Disk != DiskState.Failed);
+        Must.Hold(!learners.Contains(state.Local!.Value.NodeId));
         var clusterId = gathering.Statuses.Values.Select(status => (status.Log.Epoch, Id: status.ClusterId))
             .Append((Epoch: state.Log.Meta.LogEpoch, Id: state.Log.Meta.ClusterId))
             .Where(known => known.Id.Length > 0)

@@ -115,11 +115,13 @@ public sealed partial class ReplicaActor(NodeHands hands) : UntypedActor, IWithT
                 OnEngine(happened);
                 break;
             case Internal.Written written:
+                Must.Hold(_isWriting);
                 _isWriting = false;
                 Step(new ReplicaInput.Stored(written.Write));
                 WriteNext();
                 break;
             case Internal.WriteFailed failed:
+                Must.Hold(_isWriting);
                 _isWriting = false;
                 _writes.Clear();
                 Step(new ReplicaInput.StoreFailed(failed.Reason));
@@ -224,6 +226,7 @@ public sealed partial class ReplicaActor(NodeHands hands) : UntypedActor, IWithT
 
     private void TakeUp(LogOpening opening)
     {
+        Must.Hold(_isReopening && !_isWriting);
         if (opening is LogOpening.Unusable)
         {
             _writes.Clear();

@@ -136,6 +136,7 @@ public sealed record ReplicaLog
     /// <param name="change">The decoded change of that entry.</param>
     public ReplicaLog Commit(CibChange change)
     {
+        Must.Hold(CommitIndex < LastIndex);
         var applied = CibChanges.Apply(Cib, change);
         return this with
         {
@@ -209,8 +210,11 @@ public sealed record ReplicaLog
 
     /// <summary>Returns the log with an entry appended. The caller must have checked that the entry continues the
     /// log.</summary>
-    public ReplicaLog Append(LogEntry entry) =>
-        this with { Entries = Entries.Add(entry), Requests = Requests.SetItem(entry.RequestId, entry.Index) };
+    public ReplicaLog Append(LogEntry entry)
+    {
+        Must.Hold(entry.Index == LastIndex + 1);
+        return this with { Entries = Entries.Add(entry), Requests = Requests.SetItem(entry.RequestId, entry.Index) };
+    }
 
     /// <summary>Returns the log without the entries after <paramref name="index"/>, which must not be below the commit
     /// index.</summary>

@@ -61,6 +61,7 @@ public static class ReplicaMachine
                 turn, FormationMachine.OnFenceBasis(turn, state, confirmed.Node)),
             _ => OnTime(turn, state),
         };
+        AssertInvariants(next);
         if (HasSameEpoch(state, next))
         {
             return (next, turn.Effects);
@@ -85,6 +86,23 @@ public static class ReplicaMachine
     public static bool IsUnfinished(ReplicaState state) =>
         state.Phase is not (ReplicaPhase.Working or ReplicaPhase.Minority or ReplicaPhase.Unstable)
         || !state.Waiting.IsEmpty;
+
+    private static void AssertInvariants(ReplicaState state)
+    {
+        // A node takes part only in the latest epoch that it has promised. Otherwise two epochs could both count it.
+        var meta = state.Log.Meta;
+        Must.Hold(state.Phase is not ReplicaPhase.Promising promising || promising.Epoch == meta.Promised);
+        Must.Hold(state.Phase is not ReplicaPhase.Adopting adopting || adopting.Epoch == meta.Promised);
+        Must.Hold(state.Phase is not ReplicaPhase.Working working
+            || (working.Epoch == meta.Promised && working.Epoch == meta.LogEpoch));
+
+        // A node whose engine has stopped delivering messages is in no view.
+        Must.Hold(!state.IsSilent || state.Phase is ReplicaPhase.Unstable);
+
+        // A snapshot contains only committed entries, and no write covers an entry that the log does not have.
+        Must.Hold(state.Log.SnapshotIndex <= state.Log.CommitIndex);
+        Must.Hold(state.Log.IssuedIndex <= state.Log.LastIndex);
+    }
 
     // A fast path that avoids building the epoch state. Nearly all steps leave an active epoch unchanged.
     private static bool HasSameEpoch(ReplicaState before, ReplicaState next) =>

@@ -59,6 +59,7 @@ public static class TransitionMachine
         memory = told.Begin([.. begun, .. ready.Where(action => action.Kind == ActionKind.Fence)]);
         var intents = Numbered(begun)
             .Select(pair => IntentOf(told.Worded(pair.Action), pair.Number, transition, index)).ToValueList();
+        Must.Hold(intents.DistinctBy(intent => intent.Id).Count() == intents.Count);
         if (!intents.IsEmpty)
         {
             changes.Add(new CibChange.RecordIntent(transition, intents, now));

@@ -123,6 +123,7 @@ internal static class OrderMachine
     private static ViewState Give(
         ViewState state, LinkMember sender, ReadOnlyMemory<byte> bytes, List<ViewEffect> effects)
     {
+        Must.Hold(state.IsLeading && state.CanSend);
         var order = new EngineMessage.Order(state.View!.Ring, state.Delivered + 1, sender, bytes);
         effects.Add(new ViewEffect.Tell(new LinkEvent.Delivered(sender, bytes)));
         foreach (var member in state.View.Members)

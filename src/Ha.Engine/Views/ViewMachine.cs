@@ -188,6 +188,7 @@ public static class ViewMachine
     // heartbeats.
     private static ViewState Look(ViewConfig config, ViewState before, TimeSpan now, List<ViewEffect> effects)
     {
+        Must.Hold(!before.Peers.ContainsKey(before.Self.NodeId));
         var state = Forget(config, before, now);
         var mutual = state.Peers.Values.Where(state.IsMutual).Select(peer => peer.Hello.Sender)
             .Append(state.Self).Order().ToValueList();
@@ -263,6 +264,7 @@ public static class ViewMachine
     // previous ring.
     private static ViewState Install(ViewState state, View view, List<ViewEffect> effects)
     {
+        Must.Hold(view.Members.Contains(state.Self));
         var votes = LeaderChecks.VotesOf(state, view.Hosts);
         var isQuorate = votes * 2 > state.Nodes.Sum(node => node.Votes) || (state.Nodes.Count == 2 && state.HasSeenAll);
         effects.Add(new ViewEffect.Tell(new LinkEvent.QuorumChanged(view.Ring, isQuorate, view.Hosts)));
