@@ -38,7 +38,7 @@ internal sealed class NodeClient : IDisposable
     /// <returns>The reply and the decoded CIB, or an error with both of these null.</returns>
     public async Task<(CibReply? State, Cib? Cib, ErrorReply? Error)> ReadCib(CancellationToken cancel)
     {
-        var answer = await Get("v1/cib", ReplyJson.Default.CibReply, cancel).ConfigureAwait(false);
+        var answer = await Get("v1/cib", ReplyJson.Default.CibReply, cancel);
         return answer.Value is not { } state ? (null, null, answer.Error)
             : CibCodec.TryDecode(state.Cib, out Cib? cib, out var bad) ? (state, cib, null)
             : (null, null, new ErrorReply { Code = ExitCode.Failed, Text = $"the node's state cannot be read: {bad}" });
@@ -65,8 +65,7 @@ internal sealed class NodeClient : IDisposable
     {
         try
         {
-            return (await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel)
-                .ConfigureAwait(false), null);
+            return (await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel), null);
         }
         catch (HttpRequestException e)
         {
@@ -81,8 +80,8 @@ internal sealed class NodeClient : IDisposable
     {
         try
         {
-            using var response = await _http.SendAsync(request, cancel).ConfigureAwait(false);
-            var body = await response.Content.ReadAsByteArrayAsync(cancel).ConfigureAwait(false);
+            using var response = await _http.SendAsync(request, cancel);
+            var body = await response.Content.ReadAsByteArrayAsync(cancel);
             return response.StatusCode == HttpStatusCode.OK
                 ? new Answer<T>(JsonSerializer.Deserialize(body, type), null)
                 : new Answer<T>(null, ErrorOf(request, response.StatusCode, body));
@@ -159,7 +158,7 @@ internal sealed class NodeClient : IDisposable
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(_socket), cancel).ConfigureAwait(false);
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(_socket), cancel);
             if (PeerCredentials.Of(socket) is { UserId: not 0 } peer && peer.UserId != PeerCredentials.OwnUserId)
             {
                 // An untrusted user who created this socket could read the request and forge the response.

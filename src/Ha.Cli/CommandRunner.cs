@@ -16,7 +16,7 @@ internal static class CommandRunner
         var parsed = Parse(root, args);
         if (args.Length == 0)
         {
-            await Parse(root, ["--help"]).InvokeAsync(configuration).ConfigureAwait(false);
+            await Parse(root, ["--help"]).InvokeAsync(configuration);
             return ExitCode.Usage;
         }
 
@@ -30,11 +30,11 @@ internal static class CommandRunner
         configuration.ProcessTerminationTimeout = null;
         if (parsed.CommandResult.Command is ServiceCommand || parsed.Action is not AsynchronousCommandLineAction)
         {
-            return await parsed.InvokeAsync(configuration).ConfigureAwait(false);
+            return await parsed.InvokeAsync(configuration);
         }
 
         using var interruption = new Interruption();
-        return await parsed.InvokeAsync(configuration, interruption.Token).ConfigureAwait(false);
+        return await parsed.InvokeAsync(configuration, interruption.Token);
     }
 
     /// <summary>Runs a client's command line inside the daemon.</summary>
@@ -49,7 +49,7 @@ internal static class CommandRunner
         call.ProcessTerminationTimeout = null;
         return parsed.Errors.Count > 0
             ? Refuse(parsed, args, call.Output, call.Error)
-            : await parsed.InvokeAsync(call).ConfigureAwait(false);
+            : await parsed.InvokeAsync(call);
     }
 
     /// <summary>Parses a command line. Response files are disabled, so an argument starting with @ is taken

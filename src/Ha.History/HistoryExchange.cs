@@ -81,7 +81,7 @@ public sealed class HistoryExchange : IDisposable
     {
         try
         {
-            await work(_over.Token).ConfigureAwait(false);
+            await work(_over.Token);
         }
         catch (OperationCanceledException)
         {
@@ -100,7 +100,7 @@ public sealed class HistoryExchange : IDisposable
             {
                 while (Next() is var (gap, node))
                 {
-                    await Ask(gap, node, over).ConfigureAwait(false);
+                    await Ask(gap, node, over);
                 }
 
                 isOpen = _history.Gaps.All.Count > 0;
@@ -110,9 +110,9 @@ public sealed class HistoryExchange : IDisposable
                 // HistoryKeeper reports disk failures.
             }
 
-            await _look.WaitAsync(isOpen ? _pace.Retry : Timeout.InfiniteTimeSpan, over).ConfigureAwait(false);
+            await _look.WaitAsync(isOpen ? _pace.Retry : Timeout.InfiniteTimeSpan, over);
             // Wait first, so that the backfill does not compete with a failover.
-            await Task.Delay(_pace.Calm, TimeProvider.System, over).ConfigureAwait(false);
+            await Task.Delay(_pace.Calm, TimeProvider.System, over);
             _silent.Clear();
         }
     }
@@ -141,7 +141,7 @@ public sealed class HistoryExchange : IDisposable
         var (below, left) = (gap.Below, _history.LimitOf(gap.Stream));
         while (true)
         {
-            if (await Ask(gap, below, node, over).ConfigureAwait(false) is not { } answer || answer.From >= below)
+            if (await Ask(gap, below, node, over) is not { } answer || answer.From >= below)
             {
                 _silent.Add(node);
                 return;
@@ -163,7 +163,7 @@ public sealed class HistoryExchange : IDisposable
                 return;
             }
 
-            await Task.Delay(_pace.Pause, TimeProvider.System, over).ConfigureAwait(false);
+            await Task.Delay(_pace.Pause, TimeProvider.System, over);
         }
     }
 
@@ -177,8 +177,7 @@ public sealed class HistoryExchange : IDisposable
             _post(node, question);
             try
             {
-                return await expected.Came.Task.WaitAsync(_pace.Answer, TimeProvider.System, over)
-                    .ConfigureAwait(false);
+                return await expected.Came.Task.WaitAsync(_pace.Answer, TimeProvider.System, over);
             }
             catch (TimeoutException)
             {
@@ -193,11 +192,11 @@ public sealed class HistoryExchange : IDisposable
     {
         while (true)
         {
-            await _asked.WaitAsync(over).ConfigureAwait(false);
+            await _asked.WaitAsync(over);
             foreach (var from in _questions.Keys)
             {
                 if (_questions.TryRemove(from, out var asked)
-                    && await AnswerTo(asked, over).ConfigureAwait(false) is { } answer)
+                    && await AnswerTo(asked, over) is { } answer)
                 {
                     _post(from, HistoryLetterCodec.Encode(answer));
                 }
@@ -212,7 +211,7 @@ public sealed class HistoryExchange : IDisposable
         {
             Above = asked.Above, Below = asked.Below, Max = MaxItems, IsWanted = IsForAll,
         };
-        return _history.IsReady && await _history.Read(asked.Stream, query, over).ConfigureAwait(false)
+        return _history.IsReady && await _history.Read(asked.Stream, query, over)
             is { Trouble: "" } found ? AnswerTo(asked, found.Items) : null;
     }
 

@@ -65,7 +65,7 @@ public sealed class HistoryKeeper : IDisposable
             (waiting, told) = (_spool.Read(stream), _spool.Read(HistorySpool.ToldOf(stream)));
             var found = await Task.Factory.StartNew(
                 () => HistoryReader.Read(Database(), waiting, told, stream, query, limit.Token), limit.Token,
-                TaskCreationOptions.LongRunning, TaskScheduler.Default).WaitAsync(limit.Token).ConfigureAwait(false);
+                TaskCreationOptions.LongRunning, TaskScheduler.Default).WaitAsync(limit.Token);
             return new HistoryAnswer(found, "");
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)

@@ -66,7 +66,7 @@ internal static class HistorySystem
                 {
                     await using var command = connection.CreateCommand();
                     command.CommandText = OfConnections;
-                    await command.ExecuteNonQueryAsync(cancel).ConfigureAwait(false);
+                    await command.ExecuteNonQueryAsync(cancel);
                 });
         }
 
@@ -81,7 +81,7 @@ internal static class HistorySystem
     /// <summary>Terminates the actor system and closes any pooled SQLite connections.</summary>
     public static async Task End(ActorSystem system, HistoryDatabase database)
     {
-        await system.Terminate().ConfigureAwait(false);
+        await system.Terminate();
         if (database.Provider == ProviderName.SQLiteMS)
         {
             SqliteConnection.ClearAllPools();

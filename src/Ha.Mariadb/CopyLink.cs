@@ -39,8 +39,7 @@ internal sealed class CopyLink : IDisposable
     {
         var link = Open(socket, fingerprint);
         await link.AuthenticateAsServerAsync(
-            new SslServerAuthenticationOptions { ServerCertificate = _own, ClientCertificateRequired = true }, cancel)
-            .ConfigureAwait(false);
+            new SslServerAuthenticationOptions { ServerCertificate = _own, ClientCertificateRequired = true }, cancel);
         return link;
     }
 
@@ -54,7 +53,7 @@ internal sealed class CopyLink : IDisposable
             {
                 TargetHost = "ha", ClientCertificates = [_own], LocalCertificateSelectionCallback = (_, _, _, _, _) => _own,
             },
-            cancel).ConfigureAwait(false);
+            cancel);
         return link;
     }
 
@@ -64,19 +63,19 @@ internal sealed class CopyLink : IDisposable
     {
         var piece = new byte[sizeof(int) + PieceBytes];
         int count;
-        while ((count = await from.ReadAsync(piece.AsMemory(sizeof(int)), cancel).ConfigureAwait(false)) > 0)
+        while ((count = await from.ReadAsync(piece.AsMemory(sizeof(int)), cancel)) > 0)
         {
             BinaryPrimitives.WriteInt32BigEndian(piece, count);
-            await link.WriteAsync(piece.AsMemory(0, sizeof(int) + count), cancel).ConfigureAwait(false);
+            await link.WriteAsync(piece.AsMemory(0, sizeof(int) + count), cancel);
         }
 
         BinaryPrimitives.WriteInt32BigEndian(piece, 0);
-        piece[sizeof(int)] = await endedWell().ConfigureAwait(false) ? AllThere : (byte)0;
-        await link.WriteAsync(piece.AsMemory(0, sizeof(int) + 1), cancel).ConfigureAwait(false);
+        piece[sizeof(int)] = await endedWell() ? AllThere : (byte)0;
+        await link.WriteAsync(piece.AsMemory(0, sizeof(int) + 1), cancel);
 
         // Wait for the receiver's confirmation: closing the socket before the receiver has read everything can discard
         // unread data.
-        await link.ReadExactlyAsync(piece.AsMemory(0, 1), cancel).ConfigureAwait(false);
+        await link.ReadExactlyAsync(piece.AsMemory(0, 1), cancel);
     }
 
     /// <summary>Writes the received data to the given stream.</summary>
@@ -86,21 +85,21 @@ internal sealed class CopyLink : IDisposable
         var piece = new byte[PieceBytes];
         while (true)
         {
-            await link.ReadExactlyAsync(piece.AsMemory(0, sizeof(int)), cancel).ConfigureAwait(false);
+            await link.ReadExactlyAsync(piece.AsMemory(0, sizeof(int)), cancel);
             var count = BinaryPrimitives.ReadInt32BigEndian(piece);
             if (count is < 0 or > PieceBytes)
             {
                 return false;
             }
 
-            await link.ReadExactlyAsync(piece.AsMemory(0, count == 0 ? 1 : count), cancel).ConfigureAwait(false);
+            await link.ReadExactlyAsync(piece.AsMemory(0, count == 0 ? 1 : count), cancel);
             if (count == 0)
             {
-                await link.WriteAsync(piece.AsMemory(0, 1), cancel).ConfigureAwait(false);
+                await link.WriteAsync(piece.AsMemory(0, 1), cancel);
                 return piece[0] == AllThere;
             }
 
-            await to.WriteAsync(piece.AsMemory(0, count), cancel).ConfigureAwait(false);
+            await to.WriteAsync(piece.AsMemory(0, count), cancel);
         }
     }
 

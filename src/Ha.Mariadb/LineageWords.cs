@@ -22,7 +22,7 @@ internal sealed class LineageWords(MariadbScene scene)
 
         var lineage = LineageChecks.Of(sets);
         scene.Folder.Write(lineage);
-        return await Say(LineageName, record, lineage, cancel).ConfigureAwait(false);
+        return await Say(LineageName, record, lineage, cancel);
     }
 
     /// <summary>Returns the lineage of the sync record's primary, or null if the primary has not published

@@ -48,15 +48,15 @@ internal sealed class MariadbCare(MariadbScene scene)
             return "";
         }
 
-        var untold = await scene.Lineage.Tell(record, look, cancel).ConfigureAwait(false);
-        await facts.SayPrimary(record.Reached.Lsn, isReady: true, cancel).ConfigureAwait(false);
-        await facts.Say(ReplicaWord.Name, null, cancel).ConfigureAwait(false);
+        var untold = await scene.Lineage.Tell(record, look, cancel);
+        await facts.SayPrimary(record.Reached.Lsn, isReady: true, cancel);
+        await facts.Say(ReplicaWord.Name, null, cancel);
         _copy ??= look.Dialect.CopyFor(scene);
         var wasHolding = _copy.IsHoldingWrites;
-        await _copy.Give(CancellationToken.None).ConfigureAwait(false);
+        await _copy.Give(CancellationToken.None);
         var notes = (string[])
         [
-            IsWithin(s_votersRest) ? "" : await Voters(record, cancel).ConfigureAwait(false),
+            IsWithin(s_votersRest) ? "" : await Voters(record, cancel),
             untold.Length > 0 ? $"no replica can begin to follow: {untold}" : "",
             wasHolding ? "the primary refuses writes until a replica has a copy of its data"
                 : look.IsReadOnly ? "somebody made the primary read_only: it refuses writes (set global read_only = 0)" : "",
@@ -64,7 +64,7 @@ internal sealed class MariadbCare(MariadbScene scene)
         ];
         if (!look.IsWaiting)
         {
-            await scene.Do(sql => $"set global {sql.Waiting} = 1", cancel).ConfigureAwait(false);
+            await scene.Do(sql => $"set global {sql.Waiting} = 1", cancel);
         }
 
         return string.Join("; ", notes.Where(note => note.Length > 0));
@@ -78,13 +78,13 @@ internal sealed class MariadbCare(MariadbScene scene)
         if (view.Others.Any(one =>
             one is { IsFollowing: true, SilentSince: null } && record.Voters.Contains(one.Node)))
         {
-            await Push(cancel).ConfigureAwait(false);
+            await Push(cancel);
         }
 
         switch (VoterMachine.Next(view))
         {
             case VoterStep.Commit commit:
-                var error = await scene.Facts.Write(record, commit.Record, cancel).ConfigureAwait(false);
+                var error = await scene.Facts.Write(record, commit.Record, cancel);
                 if (error.Length == 0)
                 {
                     scene.Log($"each commit is on one of {string.Join(", ", commit.Record.Voters)}, too");
@@ -92,10 +92,10 @@ internal sealed class MariadbCare(MariadbScene scene)
 
                 return error.Length > 0 ? $"the voters could not be committed: {error}" : "";
             case VoterStep.Mark mark:
-                await Mark(record, mark.Number, cancel).ConfigureAwait(false);
+                await Mark(record, mark.Number, cancel);
                 return "";
             case VoterStep.Rest rest:
-                await Unstick(view, cancel).ConfigureAwait(false);
+                await Unstick(view, cancel);
                 return rest.Note;
             default:
                 return "";
@@ -106,14 +106,14 @@ internal sealed class MariadbCare(MariadbScene scene)
     // after the need for the point arose, so it covers everything that any replica had received before then.
     private async Task<ulong?> Mark(SyncRecord record, long point, CancellationToken cancel)
     {
-        if (await scene.Look(cancel).ConfigureAwait(false) is not { } now)
+        if (await scene.Look(cancel) is not { } now)
         {
             return null;
         }
 
         var name = new WalPosition(record.Reached.Timeline, (ulong)point);
         var text = string.Create(CultureInfo.InvariantCulture, $"{name} {now.Number}");
-        if ((await scene.Facts.Say(ReplicaWord.PointName, text, cancel).ConfigureAwait(false)).Length > 0)
+        if ((await scene.Facts.Say(ReplicaWord.PointName, text, cancel)).Length > 0)
         {
             return null;
         }
@@ -131,21 +131,21 @@ internal sealed class MariadbCare(MariadbScene scene)
             .Where(one => one is { IsFollowing: true, SilentSince: null } && view.Record.Voters.Contains(one.Node))
             .ToList();
         if (_pushing.IsCompleted || voters.Count == 0 || scene.Last?.Dialect.StuckText is not { } text
-            || await scene.Texts(text, cancel).ConfigureAwait(false) is not [var release, ..])
+            || await scene.Texts(text, cancel) is not [var release, ..])
         {
             return;
         }
 
         if (_stuck is not { } stuck || stuck.Release != release
-            || (await scene.Look(cancel).ConfigureAwait(false))?.Number != stuck.Number)
+            || (await scene.Look(cancel))?.Number != stuck.Number)
         {
-            _stuck = await Mark(view.Record, _point + 1, cancel).ConfigureAwait(false) is { } number
+            _stuck = await Mark(view.Record, _point + 1, cancel) is { } number
                 ? (release, _point, number) : null;
         }
         else if (voters.Find(one => one.Covered >= stuck.Point) is { } voter)
         {
             scene.Log($"lets a commit through that {voter.Node} has, and did not answer for");
-            await scene.Do(release, cancel).ConfigureAwait(false);
+            await scene.Do(release, cancel);
         }
     }
 
@@ -161,8 +161,7 @@ internal sealed class MariadbCare(MariadbScene scene)
 
         _pushedAt = scene.Time.GetTimestamp();
         if (await scene.Texts(
-            "select id from information_schema.processlist where state like 'Waiting for semi-sync ACK%' and time >= 1", cancel)
-            .ConfigureAwait(false) is { Count: > 0 })
+            "select id from information_schema.processlist where state like 'Waiting for semi-sync ACK%' and time >= 1", cancel) is { Count: > 0 })
         {
             _pushing = Task.Run(WriteNothing, CancellationToken.None);
         }
@@ -173,9 +172,8 @@ internal sealed class MariadbCare(MariadbScene scene)
     {
         try
         {
-            using var session = await MariadbSession.Open(scene.Settings, scene.Account).ConfigureAwait(false);
-            await session.Do("drop table if exists mysql.ha_nothing", s_pushTimeout, CancellationToken.None)
-                .ConfigureAwait(false);
+            using var session = await MariadbSession.Open(scene.Settings, scene.Account);
+            await session.Do("drop table if exists mysql.ha_nothing", s_pushTimeout, CancellationToken.None);
         }
         catch (Exception e) when (MariadbScene.IsExpected(e))
         {

@@ -59,7 +59,7 @@ internal sealed class MariadbCopy(MariadbScene scene) : IServerCopy
         }
         else
         {
-            await scene.Facts.Say(Given, null, cancel).ConfigureAwait(false);
+            await scene.Facts.Say(Given, null, cancel);
         }
     }
 
@@ -74,15 +74,15 @@ internal sealed class MariadbCopy(MariadbScene scene) : IServerCopy
     {
         try
         {
-            var error = await Receive(record.Primary, fresh, cancel).ConfigureAwait(false);
-            error = error.Length > 0 ? error : await Prepare(fresh, cancel).ConfigureAwait(false);
+            var error = await Receive(record.Primary, fresh, cancel);
+            error = error.Length > 0 ? error : await Prepare(fresh, cancel);
             return error.Length > 0 ? ("", error)
                 : scene.Account.Files(() => PositionIn(fresh)) is { Length: > 0 } position ? (position, "")
                 : ("", "the copy does not say where it ends in the primary's log");
         }
         finally
         {
-            await scene.Facts.Say(Wanted, null, CancellationToken.None).ConfigureAwait(false);
+            await scene.Facts.Say(Wanted, null, CancellationToken.None);
         }
     }
 
@@ -95,7 +95,7 @@ internal sealed class MariadbCopy(MariadbScene scene) : IServerCopy
         using var link = new CopyLink(scene.Time);
         using var listener = new TcpListener(AddressOf(scene.Facts.Cluster), scene.Settings.CopyPort);
         listener.Start();
-        await scene.Facts.Say(Wanted, link.Fingerprint, cancel).ConfigureAwait(false);
+        await scene.Facts.Say(Wanted, link.Fingerprint, cancel);
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         patience.CancelAfter(s_meetTimeout);
         try
@@ -114,15 +114,15 @@ internal sealed class MariadbCopy(MariadbScene scene) : IServerCopy
                     break;
                 }
 
-                await scene.Facts.Cluster.NextChange(patience.Token).ConfigureAwait(false);
+                await scene.Facts.Cluster.NextChange(patience.Token);
             }
 
-            using var socket = await listener.AcceptSocketAsync(patience.Token).ConfigureAwait(false);
-            await using var stream = await link.Meet(socket, other, patience.Token).ConfigureAwait(false);
+            using var socket = await listener.AcceptSocketAsync(patience.Token);
+            await using var stream = await link.Meet(socket, other, patience.Token);
             patience.CancelAfter(Timeout.InfiniteTimeSpan);
             using var unpack = PipedProgram.Start(scene.Account, [Unpack, "-x", "-C", fresh]);
-            var isWhole = await CopyLink.Receive(stream, unpack.Input, cancel).ConfigureAwait(false);
-            var error = await unpack.End(cancel).ConfigureAwait(false);
+            var isWhole = await CopyLink.Receive(stream, unpack.Input, cancel);
+            var error = await unpack.End(cancel);
             return error.Length > 0 ? $"the copy cannot be written: {error}"
                 : isWhole ? "" : $"{primary} could not copy all of its data; its notes say why";
         }
@@ -141,7 +141,7 @@ internal sealed class MariadbCopy(MariadbScene scene) : IServerCopy
     {
         // The prepare step must not be skipped: a server also starts on an unprepared backup, and appears healthy.
         var end = await scene.Account.Run(
-            Backup, ["--prepare", $"--target-dir={fresh}"], s_noEnvironment, s_prepareTimeout, cancel).ConfigureAwait(false);
+            Backup, ["--prepare", $"--target-dir={fresh}"], s_noEnvironment, s_prepareTimeout, cancel);
         return end.ExitCode == 0 ? "" : SafeText.Of(
             $"mariadb-backup could not prepare the copy: {end.Errors.Trim().Split('\n')[^1]}");
     }
@@ -161,7 +161,7 @@ internal sealed class MariadbCopy(MariadbScene scene) : IServerCopy
             if (error.Length == 0)
             {
                 scene.Log($"gives {node} a copy of its data");
-                error = await Send(node, wanted, cancel).ConfigureAwait(false);
+                error = await Send(node, wanted, cancel);
                 scene.Log(error.Length == 0 ? $"{node} has a copy" : error);
             }
         }
@@ -171,20 +171,19 @@ internal sealed class MariadbCopy(MariadbScene scene) : IServerCopy
             scene.Log($"{node} has no copy: {error}");
         }
 
-        await scene.Facts.Say(Given, error.Length == 0 ? null : $"{wanted} no {error}", CancellationToken.None)
-            .ConfigureAwait(false);
+        await scene.Facts.Say(Given, error.Length == 0 ? null : $"{wanted} no {error}", CancellationToken.None);
     }
 
     private async Task<string> Send(string node, string wanted, CancellationToken cancel)
     {
         using var link = new CopyLink(scene.Time);
-        await scene.Facts.Say(Given, $"{wanted} yes {link.Fingerprint}", cancel).ConfigureAwait(false);
+        await scene.Facts.Say(Given, $"{wanted} yes {link.Fingerprint}", cancel);
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         patience.CancelAfter(s_meetTimeout);
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(
-            scene.Facts.Cluster.AddressOf(node), scene.Settings.CopyPort, patience.Token).ConfigureAwait(false);
-        await using var stream = await link.Greet(socket, wanted, patience.Token).ConfigureAwait(false);
+            scene.Facts.Cluster.AddressOf(node), scene.Settings.CopyPort, patience.Token);
+        await using var stream = await link.Greet(socket, wanted, patience.Token);
         using var backup = PipedProgram.Start(
             scene.Account,
             [
@@ -195,14 +194,14 @@ internal sealed class MariadbCopy(MariadbScene scene) : IServerCopy
         var error = "";
         var sending = CopyLink.Send(
             backup.Output, stream,
-            async () => (error = await backup.End(cancel).ConfigureAwait(false)).Length == 0, cancel);
+            async () => (error = await backup.End(cancel)).Length == 0, cancel);
         while (!sending.IsCompleted)
         {
-            await new WaitingCommits(scene).Free(cancel).ConfigureAwait(false);
-            await Task.WhenAny(sending, Task.Delay(s_lookInterval, scene.Time, cancel)).ConfigureAwait(false);
+            await new WaitingCommits(scene).Free(cancel);
+            await Task.WhenAny(sending, Task.Delay(s_lookInterval, scene.Time, cancel));
         }
 
-        await sending.ConfigureAwait(false);
+        await sending;
         return error.Length == 0 ? "" : $"mariadb-backup failed: {error}";
     }
 

@@ -15,8 +15,7 @@ internal sealed class MariadbDemotion(MariadbScene scene)
         using var patience = new CancellationTokenSource(s_tellTimeout, scene.Time);
         try
         {
-            await Task.WhenAll(scene.Facts.Score(score, patience.Token), scene.Facts.SayNoPrimary(patience.Token))
-                .ConfigureAwait(false);
+            await Task.WhenAll(scene.Facts.Score(score, patience.Token), scene.Facts.SayNoPrimary(patience.Token));
         }
         catch (OperationCanceledException)
         {
@@ -29,20 +28,19 @@ internal sealed class MariadbDemotion(MariadbScene scene)
     /// <returns>False if the server process could not be killed.</returns>
     public async Task<bool> Demote(TimeSpan limit)
     {
-        if (!await MakeReadOnly(limit).ConfigureAwait(false))
+        if (!await MakeReadOnly(limit))
         {
-            return await scene.End(isClean: false, limit / 2).ConfigureAwait(false);
+            return await scene.End(isClean: false, limit / 2);
         }
 
         using var patience = new CancellationTokenSource(s_tellTimeout, scene.Time);
         try
         {
             if (scene.Facts.Record is { } record && record.Primary == scene.Facts.Cluster.Self
-                && await scene.Report(patience.Token).ConfigureAwait(false) is { } own
+                && await scene.Report(patience.Token) is { } own
                 && (own.IsAtRest || scene.Last is { IsStill: true }))
             {
-                await scene.Facts.AnswerAtEnd(record, own with { IsAtRest = true }, patience.Token)
-                    .ConfigureAwait(false);
+                await scene.Facts.AnswerAtEnd(record, own with { IsAtRest = true }, patience.Token);
             }
         }
         catch (OperationCanceledException)
@@ -59,20 +57,20 @@ internal sealed class MariadbDemotion(MariadbScene scene)
     {
         if (!scene.Process.Find())
         {
-            return await scene.End(isClean: false, limit).ConfigureAwait(false);
+            return await scene.End(isClean: false, limit);
         }
 
-        var look = await scene.Look(CancellationToken.None).ConfigureAwait(false);
+        var look = await scene.Look(CancellationToken.None);
         var isAtRest = look switch
         {
             null => false,
-            { IsReadOnly: false } or { IsWaiting: true } => await Demote(limit / 2).ConfigureAwait(false)
+            { IsReadOnly: false } or { IsWaiting: true } => await Demote(limit / 2)
                 && scene.Process.IsAlive(),
-            _ => (await scene.StopReceiving(CancellationToken.None).ConfigureAwait(false)).Length == 0
-                && (await scene.Apply(limit / 4, CancellationToken.None).ConfigureAwait(false)).Length == 0,
+            _ => (await scene.StopReceiving(CancellationToken.None)).Length == 0
+                && (await scene.Apply(limit / 4, CancellationToken.None)).Length == 0,
         };
         if (isAtRest && scene.IsComplete && scene.Folder.Mark is { } mark
-            && await scene.Look(CancellationToken.None).ConfigureAwait(false) is { } last
+            && await scene.Look(CancellationToken.None) is { } last
             && scene.Lineage.Errant(last).Length == 0)
         {
             scene.Folder.Write(mark with { Run = DataMark.Rest, Gtid = GtidText.Both(last.Logged, last.Applied) });
@@ -80,7 +78,7 @@ internal sealed class MariadbDemotion(MariadbScene scene)
 
         if (isAtRest)
         {
-            await scene.StopApplying(CancellationToken.None).ConfigureAwait(false);
+            await scene.StopApplying(CancellationToken.None);
         }
 
         // An unresponsive replica may be in crash recovery, so it is shut down cleanly to avoid repeating the recovery.
@@ -88,7 +86,7 @@ internal sealed class MariadbDemotion(MariadbScene scene)
         // replica.
         var isClean = isAtRest || (look is null ? scene.Facts.Record?.Primary != scene.Facts.Cluster.Self
             : look is { IsReadOnly: true, IsWaiting: false });
-        return await scene.End(isClean, limit / 2).ConfigureAwait(false);
+        return await scene.End(isClean, limit / 2);
     }
 
     private async Task<bool> MakeReadOnly(TimeSpan limit)
@@ -99,7 +97,7 @@ internal sealed class MariadbDemotion(MariadbScene scene)
             return false;
         }
 
-        if (await scene.Do(sql => sql.Seal, patience, CancellationToken.None).ConfigureAwait(false)
+        if (await scene.Do(sql => sql.Seal, patience, CancellationToken.None)
             is { Length: > 0 })
         {
             scene.Log("the server does not end its writes in time: it is killed");
@@ -107,11 +105,11 @@ internal sealed class MariadbDemotion(MariadbScene scene)
         }
 
         // Disconnect the clients so that they notice the demotion immediately rather than at their next write.
-        await scene.SendClientsAway(CancellationToken.None).ConfigureAwait(false);
+        await scene.SendClientsAway(CancellationToken.None);
 
         // MySQL takes a second to disable semi-sync while replicas are connected, so that is left to the next reconcile
         // pass.
         return scene.Last is { Dialect.SealsAll: true }
-            || (await scene.Do(sql => $"set global {sql.Waiting} = 0", CancellationToken.None).ConfigureAwait(false)).Length == 0;
+            || (await scene.Do(sql => $"set global {sql.Waiting} = 0", CancellationToken.None)).Length == 0;
     }
 }

@@ -72,9 +72,9 @@ internal sealed class MariadbFollower(MariadbScene scene)
         _wasStarted = step == MariadbJoinStep.StartToFollow;
         _trouble = step switch
         {
-            MariadbJoinStep.StartWhole => await Start(isWhole: true, cancel).ConfigureAwait(false),
-            MariadbJoinStep.StartToFollow => await Start(isWhole: false, cancel).ConfigureAwait(false),
-            MariadbJoinStep.Clone => await Clone(cancel).ConfigureAwait(false),
+            MariadbJoinStep.StartWhole => await Start(isWhole: true, cancel),
+            MariadbJoinStep.StartToFollow => await Start(isWhole: false, cancel),
+            MariadbJoinStep.Clone => await Clone(cancel),
             MariadbJoinStep.Wait => "waits for a primary",
             _ => Refusal,
         };
@@ -89,7 +89,7 @@ internal sealed class MariadbFollower(MariadbScene scene)
         var (record, mark) = (scene.Facts.Record, scene.Folder.Mark);
         if (mark?.Run == DataMark.Copy)
         {
-            await BeginCopy(mark, cancel).ConfigureAwait(false);
+            await BeginCopy(mark, cancel);
             return false;
         }
 
@@ -103,7 +103,7 @@ internal sealed class MariadbFollower(MariadbScene scene)
         if (step is MariadbJoinStep.Refuse or MariadbJoinStep.Clone or MariadbJoinStep.Wait)
         {
             _trouble = step == MariadbJoinStep.Refuse ? Refusal : "waits for a primary, to have a copy of its data";
-            return step == MariadbJoinStep.Clone && await GiveUp(_isAstray ? _whyAstray : "its data is none of this cluster's").ConfigureAwait(false);
+            return step == MariadbJoinStep.Clone && await GiveUp(_isAstray ? _whyAstray : "its data is none of this cluster's");
         }
 
         if (_followed != NameOf(record))
@@ -112,7 +112,7 @@ internal sealed class MariadbFollower(MariadbScene scene)
             if (_followed.Length > 0 || look.Source is not { IsWell: true } || look.Source.Host != host
                 || mark!.Era != record.Reached.Timeline || mark.Run != scene.Run)
             {
-                return await Turn(record, mark!, look, cancel).ConfigureAwait(false);
+                return await Turn(record, mark!, look, cancel);
             }
 
             // The daemon was restarted, and the server kept replicating from the right primary meanwhile.
@@ -120,7 +120,7 @@ internal sealed class MariadbFollower(MariadbScene scene)
             _silentUnder = look.MayAcknowledge ? null : record.Serial;
         }
 
-        return await Keep(record, mark!, look, cancel).ConfigureAwait(false);
+        return await Keep(record, mark!, look, cancel);
     }
 
     /// <summary>Checks whether the server exited at startup because it could not truncate its binlog. MariaDB fails
@@ -149,7 +149,7 @@ internal sealed class MariadbFollower(MariadbScene scene)
         {
             _isFollowing = false;
             _silentUnder = record.Voters.Contains(scene.Facts.Cluster.Self) ? record.Serial : _silentUnder ?? 0;
-            await Speak(cancel).ConfigureAwait(false);
+            await Speak(cancel);
         }
     }
 
@@ -161,15 +161,15 @@ internal sealed class MariadbFollower(MariadbScene scene)
 
     private async Task<string> Start(bool isWhole, CancellationToken cancel)
     {
-        if (await scene.Programs.Missing(cancel).ConfigureAwait(false) is { Length: > 0 } missing)
+        if (await scene.Programs.Missing(cancel) is { Length: > 0 } missing)
         {
             return missing;
         }
 
         scene.Forget();
-        await scene.Programs.Dialect.CopyFor(scene).ClearUp(cancel).ConfigureAwait(false);
+        await scene.Programs.Dialect.CopyFor(scene).ClearUp(cancel);
         var era = scene.Facts.Record?.Reached.Timeline ?? 0;
-        var error = await scene.Programs.Start(isWhole, era, cancel).ConfigureAwait(false);
+        var error = await scene.Programs.Start(isWhole, era, cancel);
         var began = scene.Time.GetTimestamp();
         while (error.Length == 0 && !scene.Process.Find())
         {
@@ -178,7 +178,7 @@ internal sealed class MariadbFollower(MariadbScene scene)
                 return $"the server ended as it started: {scene.Folder.LastWords()}";
             }
 
-            await Task.Delay(s_pollInterval, scene.Time, CancellationToken.None).ConfigureAwait(false);
+            await Task.Delay(s_pollInterval, scene.Time, CancellationToken.None);
         }
 
         (_followed, _silentUnder, _isFollowing) = ("", scene.Facts.Record?.Serial ?? 0, false);
@@ -193,10 +193,10 @@ internal sealed class MariadbFollower(MariadbScene scene)
             return $"its data cannot follow the primary; empty {scene.Settings.Data} to have it copied (rejoin = none)";
         }
 
-        await SaySilent(cancel).ConfigureAwait(false);
+        await SaySilent(cancel);
         var record = scene.Facts.Record!;
         scene.Log($"takes a fresh copy of {record.Primary}");
-        var error = await TakeCopy(record, cancel).ConfigureAwait(false);
+        var error = await TakeCopy(record, cancel);
         if (error.Length > 0)
         {
             scene.Log(error);
@@ -204,16 +204,16 @@ internal sealed class MariadbFollower(MariadbScene scene)
         }
 
         (_isAstray, _whyAstray) = (false, "");
-        return await Start(isWhole: false, cancel).ConfigureAwait(false);
+        return await Start(isWhole: false, cancel);
     }
 
     // Takes a fresh copy of the primary and replaces the local data with it.
     private async Task<string> TakeCopy(SyncRecord record, CancellationToken cancel)
     {
         var programs = scene.Programs;
-        var missing = await programs.Missing(cancel).ConfigureAwait(false);
+        var missing = await programs.Missing(cancel);
         missing = missing.Length > 0 ? missing
-            : programs.Dialect.CopyRefusal(await programs.Configured(cancel).ConfigureAwait(false));
+            : programs.Dialect.CopyRefusal(await programs.Configured(cancel));
         if (missing.Length > 0)
         {
             return missing;
@@ -226,7 +226,7 @@ internal sealed class MariadbFollower(MariadbScene scene)
             {
                 scene.Account.MakeFolder(scene.Settings.Data, (UnixFileMode)0b111_000_000);
                 var (position, error) = await programs.Dialect.CopyFor(scene)
-                    .Fetch(record, scene.Folder.BeginCopy(), cancel).ConfigureAwait(false);
+                    .Fetch(record, scene.Folder.BeginCopy(), cancel);
                 if (error.Length > 0)
                 {
                     return error;
@@ -238,7 +238,7 @@ internal sealed class MariadbFollower(MariadbScene scene)
                 mark = new DataMark(record.SystemId, era, DataMark.Copy, position);
             }
 
-            await scene.Account.As(() => scene.Folder.PutInPlace(mark)).ConfigureAwait(false);
+            await scene.Account.As(() => scene.Folder.PutInPlace(mark));
             return "";
         }
         catch (Exception e) when (MariadbCopy.IsExpected(e))
@@ -250,7 +250,7 @@ internal sealed class MariadbFollower(MariadbScene scene)
     // Starts the binlog of a fresh copy at the position that the primary had when it was copied.
     private async Task BeginCopy(DataMark mark, CancellationToken cancel)
     {
-        _trouble = await scene.Do(sql => sql.BeginCopy(mark.Gtid), cancel).ConfigureAwait(false);
+        _trouble = await scene.Do(sql => sql.BeginCopy(mark.Gtid), cancel);
         if (_trouble.Length == 0)
         {
             scene.Folder.Write(mark with { Run = DataMark.Rest });
@@ -266,8 +266,7 @@ internal sealed class MariadbFollower(MariadbScene scene)
         if (!isBeginning && mark.Era >= era - 1)
         {
             _isAstray = true;
-            return await GiveUp($"it has transactions up to {look.Number} that {record.Primary}, promoted at {record.Reached.Lsn}, never had")
-                .ConfigureAwait(false);
+            return await GiveUp($"it has transactions up to {look.Number} that {record.Primary}, promoted at {record.Reached.Lsn}, never had");
         }
 
         if (look.Sets is { } sets)
@@ -279,16 +278,16 @@ internal sealed class MariadbFollower(MariadbScene scene)
 
             if (LineageChecks.Foreign(sets, lineage) is { IsEmpty: false } foreign)
             {
-                return await Leave($"it has transactions that {record.Primary} never had: {foreign.Text}", cancel).ConfigureAwait(false);
+                return await Leave($"it has transactions that {record.Primary} never had: {foreign.Text}", cancel);
             }
 
             scene.Folder.Write(lineage);
         }
 
-        _trouble = await scene.StopReceiving(cancel).ConfigureAwait(false);
+        _trouble = await scene.StopReceiving(cancel);
         if (_trouble.Length == 0 && look.Source?.Applying == "Yes")
         {
-            _trouble = await scene.Apply(s_applyTimeout, cancel).ConfigureAwait(false);
+            _trouble = await scene.Apply(s_applyTimeout, cancel);
         }
 
         if (_trouble.Length > 0)
@@ -306,13 +305,13 @@ internal sealed class MariadbFollower(MariadbScene scene)
         }
 
         _isFollowing = true;
-        await Speak(cancel).ConfigureAwait(false);
+        await Speak(cancel);
         scene.Folder.Write(new DataMark(mark.Identity, isBeginning ? era : mark.Era, isComplete ? scene.Run : "", ""));
-        _trouble = await scene.StopApplying(cancel).ConfigureAwait(false);
+        _trouble = await scene.StopApplying(cancel);
         _trouble = _trouble.Length > 0 ? _trouble : await scene.Do(
             sql => $"{sql.Follow(scene.Settings, scene.Facts.Cluster.AddressOf(record.Primary), look)}; set global {sql.Waiting} = 0; "
             + $"set global server_id = {MariadbPrograms.ReplicaIdOf(self, era)}; "
-            + $"set global {sql.Acknowledging} = {(mayAcknowledge ? 1 : 0)}; start {sql.Replica}", cancel).ConfigureAwait(false);
+            + $"set global {sql.Acknowledging} = {(mayAcknowledge ? 1 : 0)}; start {sql.Replica}", cancel);
         if (_trouble.Length == 0)
         {
             scene.Log($"follows {record.Primary}{(mayAcknowledge ? "" : ", and acknowledges nothing yet")}");
@@ -326,15 +325,15 @@ internal sealed class MariadbFollower(MariadbScene scene)
     // diverged data makes it ineligible for promotion.
     private async Task<bool> Leave(string why, CancellationToken cancel)
     {
-        _trouble = await scene.StopReceiving(cancel).ConfigureAwait(false);
+        _trouble = await scene.StopReceiving(cancel);
         if (_trouble.Length > 0)
         {
             return false;
         }
 
         _isAstray = true;
-        await SaySilent(cancel).ConfigureAwait(false);
-        return await GiveUp(why).ConfigureAwait(false);
+        await SaySilent(cancel);
+        return await GiveUp(why);
     }
 
     private Task<string> Acknowledge(bool isOn, CancellationToken cancel) => scene.Do(
@@ -349,13 +348,13 @@ internal sealed class MariadbFollower(MariadbScene scene)
 
         if (scene.Lineage.Errant(look) is { Length: > 0 } errant)
         {
-            return await Leave(errant, cancel).ConfigureAwait(false);
+            return await Leave(errant, cancel);
         }
 
         _isFollowing = look.Source is { IsWell: true };
         if (!_isFollowing)
         {
-            return await Judge(record, mark, look, cancel).ConfigureAwait(false);
+            return await Judge(record, mark, look, cancel);
         }
 
         (_wellAt, _trouble) = (scene.Time.GetTimestamp(), "");
@@ -378,21 +377,21 @@ internal sealed class MariadbFollower(MariadbScene scene)
             // Publish the change before enabling acknowledgments. The SQL thread must keep running while the I/O thread
             // restarts, or the server would discard its relay log.
             _silentUnder = null;
-            await Speak(cancel).ConfigureAwait(false);
-            _trouble = await Acknowledge(isOn: true, cancel).ConfigureAwait(false);
+            await Speak(cancel);
+            _trouble = await Acknowledge(isOn: true, cancel);
             return false;
         }
 
         if (look.MayAcknowledge && !isVoter)
         {
-            _trouble = await Acknowledge(isOn: false, cancel).ConfigureAwait(false);
+            _trouble = await Acknowledge(isOn: false, cancel);
         }
         else if (!look.MayAcknowledge)
         {
             _silentUnder = isVoter ? record.Serial : _silentUnder ?? record.Serial;
         }
 
-        await Speak(cancel).ConfigureAwait(false);
+        await Speak(cancel);
         return false;
     }
 
@@ -401,7 +400,7 @@ internal sealed class MariadbFollower(MariadbScene scene)
     private async Task<bool> Judge(
         SyncRecord record, DataMark mark, MariadbLook look, CancellationToken cancel)
     {
-        await Speak(cancel).ConfigureAwait(false);
+        await Speak(cancel);
         var isUp = scene.Facts.PrimaryAt(record.Primary) is not null
             && scene.Facts.Cluster.Members.Contains(record.Primary);
         if (!isUp || scene.Folder.Space().Length > 0)
@@ -413,7 +412,7 @@ internal sealed class MariadbFollower(MariadbScene scene)
 
         if (look.Source is not { } source)
         {
-            return await Turn(record, mark, look, cancel).ConfigureAwait(false);
+            return await Turn(record, mark, look, cancel);
         }
 
         var (cannotReceive, cannotApply) = (source.HasNoPosition, source.ApplyError.Number != 0);
@@ -430,11 +429,11 @@ internal sealed class MariadbFollower(MariadbScene scene)
             // it.
             _wellAt = scene.Time.GetTimestamp();
             return (source.Receiving == "No" || source.Applying == "No")
-                && await Turn(record, mark, look, cancel).ConfigureAwait(false);
+                && await Turn(record, mark, look, cancel);
         }
 
         _isAstray = true;
-        return await GiveUp(_trouble).ConfigureAwait(false);
+        return await GiveUp(_trouble);
     }
 
     private async Task<bool> GiveUp(string why)
@@ -456,8 +455,8 @@ internal sealed class MariadbFollower(MariadbScene scene)
             return false;
         }
 
-        await scene.End(isClean: false, s_endTimeout).ConfigureAwait(false);
-        await SaySilent(CancellationToken.None).ConfigureAwait(false);
+        await scene.End(isClean: false, s_endTimeout);
+        await SaySilent(CancellationToken.None);
         return true;
     }
 

@@ -52,13 +52,13 @@ public static class MariadbInspection
         }
 
         var programs = new MariadbPrograms(settings, account, new MariadbFolder(settings, account, ""), "");
-        if (await programs.Missing(cancel).ConfigureAwait(false) is { Length: > 0 } missing)
+        if (await programs.Missing(cancel) is { Length: > 0 } missing)
         {
             return [new HostFinding(NoServer, missing, "")];
         }
 
         var findings = new List<HostFinding>();
-        var configured = await programs.Configured(cancel).ConfigureAwait(false);
+        var configured = await programs.Configured(cancel);
         if (programs.Dialect.CopyRefusal(configured) is { Length: > 0 } noCopy)
         {
             findings.Add(new HostFinding(NoCopy, $"no data can be copied from or to this host: {noCopy}", ""));
@@ -72,8 +72,8 @@ public static class MariadbInspection
                 WrongFolder, $"{settings.Data} is not {account.Name}'s: the server does not start", $"chown -R {account.Name}: {settings.Data}"));
         }
 
-        findings.AddRange(await Tables(settings, account, cancel).ConfigureAwait(false));
-        var refusals = await Task.WhenAll(nodes.Select(node => Refusal(settings, node, cancel))).ConfigureAwait(false);
+        findings.AddRange(await Tables(settings, account, cancel));
+        var refusals = await Task.WhenAll(nodes.Select(node => Refusal(settings, node, cancel)));
         return findings.Concat(refusals.OfType<HostFinding>()).ToValueList();
     }
 
@@ -114,11 +114,11 @@ public static class MariadbInspection
         try
         {
             using var session = File.Exists(settings.Socket)
-                ? await MariadbSession.Open(settings, account).ConfigureAwait(false) : null;
+                ? await MariadbSession.Open(settings, account) : null;
             var tables = session is null ? [] : await session.Texts(
                 "select concat(table_schema, '.', table_name) from information_schema.tables where table_type = 'BASE TABLE' and "
                 + "engine <> 'InnoDB' and table_schema not in ('mysql', 'sys', 'performance_schema', 'information_schema') order by 1 limit 5",
-                cancel).ConfigureAwait(false);
+                cancel);
             return tables.Count == 0 ? [] :
             [
                 new HostFinding(
@@ -148,7 +148,7 @@ public static class MariadbInspection
         }.ConnectionString);
         try
         {
-            await connection.OpenAsync(cancel).ConfigureAwait(false);
+            await connection.OpenAsync(cancel);
             return null;
         }
         catch (MySqlException e) when (e.ErrorCode is MySqlErrorCode.AccessDenied or MySqlErrorCode.HostNotPrivileged)

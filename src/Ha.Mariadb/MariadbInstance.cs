@@ -54,17 +54,17 @@ internal sealed class MariadbInstance : IDatabaseInstance
     /// have to wait for the new primary, whose promotion must not be blocked by this action.</summary>
     public async Task<(int Code, string Reason)> Start(TimeSpan limit, CancellationToken cancel)
     {
-        if (await _scene.Programs.Missing(cancel).ConfigureAwait(false) is { Length: > 0 } missing)
+        if (await _scene.Programs.Missing(cancel) is { Length: > 0 } missing)
         {
             return (NotInstalled, missing);
         }
 
-        using var turn = await _turns.Take(cancel).ConfigureAwait(false);
+        using var turn = await _turns.Take(cancel);
         if (_scene.Process.Find()
-            && await _scene.Look(cancel).ConfigureAwait(false) is not { IsOurs: true, IsReadOnly: true })
+            && await _scene.Look(cancel) is not { IsOurs: true, IsReadOnly: true })
         {
             _scene.Log("a server runs that the cluster did not start, or that accepts writes: it is ended");
-            if (!await _demotion.Stop(limit / 2).ConfigureAwait(false))
+            if (!await _demotion.Stop(limit / 2))
             {
                 return (Failed, "a server runs here, and cannot be ended");
             }
@@ -76,7 +76,7 @@ internal sealed class MariadbInstance : IDatabaseInstance
         var step = _follower.Plan();
         var isStarting = step is MariadbJoinStep.StartWhole or MariadbJoinStep.StartToFollow;
         if ((isStarting || step == MariadbJoinStep.Refuse) && !_scene.Process.IsAlive()
-            && await _follower.Step(cancel).ConfigureAwait(false) is { Length: > 0 } error)
+            && await _follower.Step(cancel) is { Length: > 0 } error)
         {
             return (isStarting ? Failed : NotInstalled, error);
         }
@@ -85,7 +85,7 @@ internal sealed class MariadbInstance : IDatabaseInstance
         // background.
         var began = _scene.Time.GetTimestamp();
         while (isStarting && _scene.Time.GetElapsedTime(began) < limit / 2
-            && await _scene.Look(cancel).ConfigureAwait(false) is null)
+            && await _scene.Look(cancel) is null)
         {
             if (!_scene.Process.Find())
             {
@@ -93,22 +93,22 @@ internal sealed class MariadbInstance : IDatabaseInstance
                     : (Failed, $"the server ended as it started: {_scene.Folder.LastWords()}");
             }
 
-            await Task.Delay(s_readyInterval, _scene.Time, cancel).ConfigureAwait(false);
+            await Task.Delay(s_readyInterval, _scene.Time, cancel);
         }
 
-        await Round(cancel).ConfigureAwait(false);
+        await Round(cancel);
         return (Ok, "");
     }
 
     /// <summary>Stops the server.</summary>
     public async Task<(int Code, string Reason)> Stop(TimeSpan limit)
     {
-        using var turn = await _turns.Interrupt().ConfigureAwait(false);
+        using var turn = await _turns.Interrupt();
         _wanted = ServerRole.Stopped;
         var telling = _demotion.TellNoPrimary(score: null);
-        var isGone = await _demotion.Stop(limit * 0.9).ConfigureAwait(false);
-        await telling.ConfigureAwait(false);
-        await _follower.SaySilent(CancellationToken.None).ConfigureAwait(false);
+        var isGone = await _demotion.Stop(limit * 0.9);
+        await telling;
+        await _follower.SaySilent(CancellationToken.None);
         return isGone ? (Ok, "") : (Failed, "the server's process cannot be ended");
     }
 
@@ -121,7 +121,7 @@ internal sealed class MariadbInstance : IDatabaseInstance
             return (Ok, "");
         }
 
-        using var turn = await _turns.Interrupt().ConfigureAwait(false);
+        using var turn = await _turns.Interrupt();
         _wanted = ServerRole.Standby;
 
         // If the server's exit was already published as the Unfit score, keep that score until the server replicates
@@ -129,8 +129,8 @@ internal sealed class MariadbInstance : IDatabaseInstance
         var score = _scene.Facts.ScoreOf(_scene.Facts.Cluster.Self) == PromotionScoreMachine.Unfit
             ? PromotionScoreMachine.Unfit : (int?)null;
         var telling = _demotion.TellNoPrimary(score);
-        var isDone = await _demotion.Demote(limit * 0.9).ConfigureAwait(false);
-        await telling.ConfigureAwait(false);
+        var isDone = await _demotion.Demote(limit * 0.9);
+        await telling;
         _follower.Begin();
         return isDone ? (Ok, "") : (Failed, "the server's process cannot be ended");
     }
@@ -138,7 +138,7 @@ internal sealed class MariadbInstance : IDatabaseInstance
     /// <summary>Promotes the server to primary.</summary>
     public async Task<(int Code, string Reason)> Promote(TimeSpan limit, CancellationToken cancel)
     {
-        using var turn = await _turns.Take(cancel).ConfigureAwait(false);
+        using var turn = await _turns.Take(cancel);
         if (_wanted == ServerRole.Primary && _scene.Process.IsAlive())
         {
             return (Ok, "");
@@ -149,7 +149,7 @@ internal sealed class MariadbInstance : IDatabaseInstance
             return (Failed, _follower.Trouble.Length > 0 ? _follower.Trouble : "the server does not run yet");
         }
 
-        if (await _promotion.Run(limit / 2, cancel).ConfigureAwait(false) is { Length: > 0 } error)
+        if (await _promotion.Run(limit / 2, cancel) is { Length: > 0 } error)
         {
             _scene.Log($"is not promoted: {error}");
             return (Failed, error);
@@ -169,7 +169,7 @@ internal sealed class MariadbInstance : IDatabaseInstance
         {
             if (_wanted == ServerRole.Stopped)
             {
-                await Adopt(cancel).ConfigureAwait(false);
+                await Adopt(cancel);
             }
 
             var failed = _wanted == ServerRole.Primary ? FailedPromoted : Failed;
@@ -194,7 +194,7 @@ internal sealed class MariadbInstance : IDatabaseInstance
             // Lower the promotion score before the scheduler runs, so that a replica is promoted. If no replica can be,
             // this node remains the one to restart as primary.
             _scene.Log("the server's process is gone");
-            using var turn = await _turns.Interrupt().ConfigureAwait(false);
+            using var turn = await _turns.Interrupt();
             await _demotion.TellNoPrimary(_scene.Facts.HasHeirs ? PromotionScoreMachine.Unfit : null).ConfigureAwait(
                 false);
             _scene.Forget();
@@ -213,13 +213,13 @@ internal sealed class MariadbInstance : IDatabaseInstance
 
     private async Task Adopt(CancellationToken cancel)
     {
-        using var turn = await _turns.Take(cancel).ConfigureAwait(false);
+        using var turn = await _turns.Take(cancel);
         if (_wanted != ServerRole.Stopped)
         {
             return;
         }
 
-        if (await _scene.Look(cancel).ConfigureAwait(false) is not { } look)
+        if (await _scene.Look(cancel) is not { } look)
         {
             // A MySQL server that was started outside the cluster lacks the agent's database user, so it is identified
             // by its command line.
@@ -246,13 +246,13 @@ internal sealed class MariadbInstance : IDatabaseInstance
         WatchProcess();
         if (_wanted == ServerRole.Primary)
         {
-            await _promotion.TakeBack(cancel).ConfigureAwait(false);
+            await _promotion.TakeBack(cancel);
         }
 
-        await AnswerQuestions(cancel).ConfigureAwait(false);
+        await AnswerQuestions(cancel);
         if (_wanted == ServerRole.Standby)
         {
-            await _promotion.Prepare(cancel).ConfigureAwait(false);
+            await _promotion.Prepare(cancel);
         }
 
         var isDue = _scene.Time.GetElapsedTime(_lookedAt) >= s_lookInterval / 2
@@ -267,18 +267,18 @@ internal sealed class MariadbInstance : IDatabaseInstance
         {
             if (_wanted != ServerRole.Primary)
             {
-                await _follower.SaySilent(cancel).ConfigureAwait(false);
+                await _follower.SaySilent(cancel);
             }
 
             if (_wanted == ServerRole.Standby && _failure.Length == 0
                 && (_scene.Last is null || _follower.Trouble.Length > 0))
             {
-                await _follower.Step(cancel).ConfigureAwait(false);
+                await _follower.Step(cancel);
             }
         }
-        else if (_wanted != ServerRole.Stopped && await _scene.Look(cancel).ConfigureAwait(false) is { } look)
+        else if (_wanted != ServerRole.Stopped && await _scene.Look(cancel) is { } look)
         {
-            await Keep(look, cancel).ConfigureAwait(false);
+            await Keep(look, cancel);
         }
     }
 
@@ -300,26 +300,26 @@ internal sealed class MariadbInstance : IDatabaseInstance
             {
                 // Another node has been promoted in the meantime. Kill this server so that it accepts no more writes.
                 _scene.Log($"{record.Primary} was promoted meanwhile: this server is killed");
-                await _scene.End(isClean: false, s_lowerTimeout).ConfigureAwait(false);
+                await _scene.End(isClean: false, s_lowerTimeout);
                 return;
             }
 
-            var notes = (string[])[await _care.Step(look, cancel).ConfigureAwait(false), _scene.Folder.Space()];
-            await facts.Note(string.Join("; ", notes.Where(note => note.Length > 0)), cancel).ConfigureAwait(false);
+            var notes = (string[])[await _care.Step(look, cancel), _scene.Folder.Space()];
+            await facts.Note(string.Join("; ", notes.Where(note => note.Length > 0)), cancel);
         }
         else
         {
             if (!look.IsSealed)
             {
                 _scene.Log("the server accepts writes, and nobody promoted it: it is read_only again");
-                await _scene.Do(sql => sql.Seal, cancel).ConfigureAwait(false);
+                await _scene.Do(sql => sql.Seal, cancel);
             }
             else if (look is { IsStill: true, IsWaiting: true })
             {
-                await _scene.Do(sql => $"set global {sql.Waiting} = 0", cancel).ConfigureAwait(false);
+                await _scene.Do(sql => $"set global {sql.Waiting} = 0", cancel);
             }
 
-            if (await _follower.Follow(look, cancel).ConfigureAwait(false))
+            if (await _follower.Follow(look, cancel))
             {
                 return;
             }
@@ -327,13 +327,13 @@ internal sealed class MariadbInstance : IDatabaseInstance
 
         if (_failure.Length > 0 || !_promotion.IsSettled)
         {
-            await facts.Score(ScoreOf(look), cancel).ConfigureAwait(false);
+            await facts.Score(ScoreOf(look), cancel);
         }
 
-        if (facts.Record is null && !_answered.Contains("first") && await _scene.Report(cancel).ConfigureAwait(false) is { } own)
+        if (facts.Record is null && !_answered.Contains("first") && await _scene.Report(cancel) is { } own)
         {
             _answered.Add("first");
-            await facts.Answer("first", own, cancel).ConfigureAwait(false);
+            await facts.Answer("first", own, cancel);
         }
     }
 
@@ -360,10 +360,10 @@ internal sealed class MariadbInstance : IDatabaseInstance
         foreach (var question in _scene.Facts.Questions.Where(question => !_answered.Contains(question)).ToList())
         {
             _scene.Process.Find();
-            if (await _scene.LetGo(cancel).ConfigureAwait(false)
-                && await _scene.Report(cancel).ConfigureAwait(false) is { } own
-                && (await _scene.Lineage.TellHeld(cancel).ConfigureAwait(false)).Length == 0
-                && (await _scene.Facts.Answer(question, own, cancel).ConfigureAwait(false)).Length == 0)
+            if (await _scene.LetGo(cancel)
+                && await _scene.Report(cancel) is { } own
+                && (await _scene.Lineage.TellHeld(cancel)).Length == 0
+                && (await _scene.Facts.Answer(question, own, cancel)).Length == 0)
             {
                 _answered.Add(question);
             }

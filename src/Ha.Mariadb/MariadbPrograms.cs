@@ -49,7 +49,7 @@ internal sealed class MariadbPrograms(
 
         if (_refusal is null)
         {
-            var end = await account.Run(server, ["--version"], s_noEnvironment, s_askTimeout, cancel).ConfigureAwait(false);
+            var end = await account.Run(server, ["--version"], s_noEnvironment, s_askTimeout, cancel);
             if (!end.Output.Contains(" Ver ", StringComparison.Ordinal) || MariadbVersions.Of(end.Output) is not { } version)
             {
                 return $"{server} is neither MariaDB nor MySQL: it says '{SafeText.Of(end.Output.Trim())}'";
@@ -73,7 +73,7 @@ internal sealed class MariadbPrograms(
     {
         account.MakeFolder(Path.GetDirectoryName(settings.Socket)!, ForAll);
         folder.TurnLog();
-        var configured = await Configured(cancel).ConfigureAwait(false);
+        var configured = await Configured(cancel);
         cancel.ThrowIfCancellationRequested();
         if (Dialect.FirstStatements(settings) is { } statements)
         {
@@ -86,7 +86,7 @@ internal sealed class MariadbPrograms(
             $"ulimit -n {OpenFiles} 2> /dev/null; exec /usr/bin/setsid -f \"$@\" >> \"$0\" 2>&1 < /dev/null");
         var end = await account.Run(
             "/bin/sh", ["-c", script, folder.StartLog, Server!, .. Arguments(Dialect, settings, ReplicaIdOf(node, era), isWhole, configured)],
-            s_noEnvironment, s_askTimeout, CancellationToken.None).ConfigureAwait(false);
+            s_noEnvironment, s_askTimeout, CancellationToken.None);
         return end is { ExitCode: 0 } ? "" : SafeText.Of($"{Server} could not be started: {end.Errors.Trim()}");
     }
 
@@ -95,8 +95,7 @@ internal sealed class MariadbPrograms(
     public async Task<IReadOnlyList<string>> Configured(CancellationToken cancel)
     {
         var end = await account.Run(
-            Server!, [.. ConfigFile(settings), "--print-defaults"], s_noEnvironment, s_askTimeout, cancel)
-            .ConfigureAwait(false);
+            Server!, [.. ConfigFile(settings), "--print-defaults"], s_noEnvironment, s_askTimeout, cancel);
         return end.Output.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries)
             .Where(word => word.StartsWith("--", StringComparison.Ordinal)).ToList();
     }

@@ -45,7 +45,7 @@ internal sealed class MariadbPromotion : ICandidate
 
     // If no node has a database yet, the promoted node's fresh installation becomes the cluster's database.
     async Task<DataReport?> ICandidate.Report(CancellationToken cancel) =>
-        await _scene.Report(cancel).ConfigureAwait(false) is { } own
+        await _scene.Report(cancel) is { } own
             ? own.SystemId == 0 && _scene.Facts.Record is null && _scene.Folder.Kind == DataKind.Fresh
                 && _scene.Facts.Reports(null).All(report => report.SystemId == 0)
                     ? own with { SystemId = _scene.Folder.OwnIdentity } : own
@@ -64,7 +64,7 @@ internal sealed class MariadbPromotion : ICandidate
     {
         var facts = _scene.Facts;
         _parts.Begin();
-        var (allowed, error) = await _talk.Allowed(cancel).ConfigureAwait(false);
+        var (allowed, error) = await _talk.Allowed(cancel);
         if (allowed is not { } own)
         {
             return error;
@@ -74,10 +74,10 @@ internal sealed class MariadbPromotion : ICandidate
 
         // Stop only the I/O thread at first. Stopping the SQL thread too would discard transactions that were received
         // and acknowledged.
-        error = await _scene.StopReceiving(cancel).ConfigureAwait(false);
-        error = error.Length > 0 ? error : await _scene.Apply(limit, cancel).ConfigureAwait(false);
-        error = error.Length > 0 || seen is not null ? error : await MakeUser(cancel).ConfigureAwait(false);
-        if (error.Length > 0 || await _scene.Look(cancel).ConfigureAwait(false) is not { } look)
+        error = await _scene.StopReceiving(cancel);
+        error = error.Length > 0 ? error : await _scene.Apply(limit, cancel);
+        error = error.Length > 0 || seen is not null ? error : await MakeUser(cancel);
+        if (error.Length > 0 || await _scene.Look(cancel) is not { } look)
         {
             return error.Length > 0 ? error : _scene.Refusal;
         }
@@ -86,17 +86,17 @@ internal sealed class MariadbPromotion : ICandidate
         var record = VoterMachine.AtPromotion(facts.Cluster.Self, seen, own.SystemId, look.Number);
         var committing = facts.Write(seen, record, cancel);
         var telling = _scene.Lineage.Tell(record, look, cancel);
-        error = await _scene.StopApplying(cancel).ConfigureAwait(false);
+        error = await _scene.StopApplying(cancel);
         error = error.Length > 0 ? error : await _scene.Do(
             sql => $"reset {sql.Replica} all; set global server_id = {MariadbPrograms.PrimaryIdOf(facts.Cluster.Self)}; "
             + $"set global {sql.Acknowledging} = 0; set global {sql.Waiting} = 1",
-            cancel).ConfigureAwait(false);
+            cancel);
 
         // Existing sessions would keep writing under the replica's server_id, so they are disconnected. See
         // MariadbPrograms.ReplicaIdOf.
-        await _scene.SendClientsAway(cancel).ConfigureAwait(false);
-        var refused = await committing.ConfigureAwait(false);
-        await telling.ConfigureAwait(false);
+        await _scene.SendClientsAway(cancel);
+        var refused = await committing;
+        await telling;
         if (error.Length > 0 || refused.Length > 0)
         {
             return refused.Length > 0 ? $"the promotion could not be committed: {refused}" : error;
@@ -107,8 +107,8 @@ internal sealed class MariadbPromotion : ICandidate
         _parts.Committed();
         var scoring = facts.Score(PromotionScoreMachine.Primary, cancel);
         _scene.Folder.Write(new DataMark(own.SystemId, record.Reached.Timeline, DataMark.Rest, ""));
-        error = await _scene.Do("set global read_only = 0", cancel).ConfigureAwait(false);
-        await scoring.ConfigureAwait(false);
+        error = await _scene.Do("set global read_only = 0", cancel);
+        await scoring;
         if (error.Length > 0)
         {
             return error;
@@ -122,17 +122,17 @@ internal sealed class MariadbPromotion : ICandidate
     async Task<string> ICandidate.Fetch(PromotionAnswer.After after, CancellationToken cancel)
     {
         var address = _scene.Facts.Cluster.AddressOf(after.Node);
-        if (await _scene.Look(cancel).ConfigureAwait(false) is not { } look)
+        if (await _scene.Look(cancel) is not { } look)
         {
             return _scene.Refusal;
         }
 
         if (look.Source?.Host != address || look.Source.Receiving != "Yes")
         {
-            var error = await _scene.Apply(s_fetchTimeout, cancel).ConfigureAwait(false);
-            error = error.Length > 0 ? error : await _scene.StopApplying(cancel).ConfigureAwait(false);
+            var error = await _scene.Apply(s_fetchTimeout, cancel);
+            error = error.Length > 0 ? error : await _scene.StopApplying(cancel);
             error = error.Length > 0 ? error : await _scene.Do(
-                sql => $"{sql.Follow(_scene.Settings, address, look)}; start {sql.Replica}", cancel).ConfigureAwait(false);
+                sql => $"{sql.Follow(_scene.Settings, address, look)}; start {sql.Replica}", cancel);
             if (error.Length > 0)
             {
                 return error;
@@ -140,7 +140,7 @@ internal sealed class MariadbPromotion : ICandidate
         }
 
         var began = _scene.Time.GetTimestamp();
-        while (await _scene.Look(cancel).ConfigureAwait(false) is { } now)
+        while (await _scene.Look(cancel) is { } now)
         {
             if (now.Number >= after.Position.Lsn)
             {
@@ -159,7 +159,7 @@ internal sealed class MariadbPromotion : ICandidate
                 break;
             }
 
-            await Task.Delay(s_pollInterval, _scene.Time, cancel).ConfigureAwait(false);
+            await Task.Delay(s_pollInterval, _scene.Time, cancel);
         }
 
         return $"{after.Node} has more of the log ({after.Position}), and does not give it";
@@ -172,7 +172,7 @@ internal sealed class MariadbPromotion : ICandidate
 
     // Returns the number of completed commits: those in the binlog, minus those still waiting for a replica.
     private async Task<long?> Completed() => _scene.Last is { } look
-        && await _scene.Texts(look.Dialect.CompletedText, CancellationToken.None).ConfigureAwait(false) is [var text]
+        && await _scene.Texts(look.Dialect.CompletedText, CancellationToken.None) is [var text]
         && text.Split(' ', 2) is [var waiting, var position]
             ? (long)GtidText.NumberOf(position) - long.Parse(waiting, CultureInfo.InvariantCulture) : null;
 }

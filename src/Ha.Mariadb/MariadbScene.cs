@@ -98,7 +98,7 @@ internal sealed class MariadbScene : IDisposable
     /// <summary>Queries the server's status. Returns null if the query fails.</summary>
     public async Task<MariadbLook?> Look(CancellationToken cancel)
     {
-        if (await With(session => session.Look(cancel), cancel).ConfigureAwait(false) is not { } look)
+        if (await With(session => session.Look(cancel), cancel) is not { } look)
         {
             return null;
         }
@@ -114,10 +114,10 @@ internal sealed class MariadbScene : IDisposable
         var isDone = await With(
             async session =>
             {
-                await session.Do(text(session.Dialect), timeout, cancel).ConfigureAwait(false);
+                await session.Do(text(session.Dialect), timeout, cancel);
                 return "";
             },
-            cancel).ConfigureAwait(false);
+            cancel);
         return isDone ?? Refusal;
     }
 
@@ -129,7 +129,7 @@ internal sealed class MariadbScene : IDisposable
 
     /// <summary>Runs a query that returns a single value. Returns null if the query fails.</summary>
     public Task<string?> Text(string text, TimeSpan timeout, CancellationToken cancel) =>
-        With<string>(async session => await session.Text(text, timeout, cancel).ConfigureAwait(false), cancel);
+        With<string>(async session => await session.Text(text, timeout, cancel), cancel);
 
     /// <summary>Runs a query and returns the first column of every row, or null if the query fails.</summary>
     public Task<IReadOnlyList<string>?> Texts(string text, CancellationToken cancel) =>
@@ -145,12 +145,12 @@ internal sealed class MariadbScene : IDisposable
             $"select id from information_schema.processlist where id <> connection_id() and ({spared}) is not true and command not in "
             + "('Binlog Dump', 'Binlog Dump GTID', 'Daemon', 'Slave_IO', 'Slave_SQL', 'Slave_worker') and user not in ('system user', "
             + $"'event_scheduler', 'unauthenticated user', {MariadbSession.Quoted(Settings.ReplicationUser)})",
-            cancel).ConfigureAwait(false);
+            cancel);
         var areGone = clients is not null;
         foreach (var id in clients ?? [])
         {
-            areGone &= (await Do($"kill connection {id}", cancel).ConfigureAwait(false)).Length == 0
-                || await Texts($"select id from information_schema.processlist where id = {id}", cancel).ConfigureAwait(false) is [];
+            areGone &= (await Do($"kill connection {id}", cancel)).Length == 0
+                || await Texts($"select id from information_schema.processlist where id = {id}", cancel) is [];
         }
 
         return areGone;
@@ -183,7 +183,7 @@ internal sealed class MariadbScene : IDisposable
                     IsAtRest: true) : null;
         }
 
-        if (await Look(cancel).ConfigureAwait(false) is not { } look)
+        if (await Look(cancel) is not { } look)
         {
             return null;
         }
@@ -216,8 +216,8 @@ internal sealed class MariadbScene : IDisposable
         }
 
         Promise.Give(Era);
-        return (await Do(sql => $"set global {sql.Acknowledging} = 0", cancel).ConfigureAwait(false)).Length == 0
-            && (await StopReceiving(cancel).ConfigureAwait(false)).Length == 0;
+        return (await Do(sql => $"set global {sql.Acknowledging} = 0", cancel)).Length == 0
+            && (await StopReceiving(cancel)).Length == 0;
     }
 
     /// <summary>Stops the I/O thread and waits for it to exit. MariaDB's I/O thread first opens a new connection to the
@@ -227,12 +227,12 @@ internal sealed class MariadbScene : IDisposable
     public async Task<string> StopReceiving(CancellationToken cancel)
     {
         var stopping = Do(sql => $"stop {sql.Replica} io_thread", cancel);
-        while (await IsSlow(stopping).ConfigureAwait(false) && IPAddress.TryParse(Last?.Source?.Host, out var primary))
+        while (await IsSlow(stopping) && IPAddress.TryParse(Last?.Source?.Host, out var primary))
         {
             ServerConnections.Cut(Process.Id, new IPEndPoint(primary, Settings.Port));
         }
 
-        return await stopping.ConfigureAwait(false);
+        return await stopping;
     }
 
     /// <summary>Stops the SQL threads. Call <see cref="Apply"/> first, because unapplied transactions are
@@ -241,16 +241,16 @@ internal sealed class MariadbScene : IDisposable
     public async Task<string> StopApplying(CancellationToken cancel)
     {
         var stopping = Do(sql => $"stop {sql.Replica}", cancel);
-        while (Last?.Dialect.LingeringText is { } text && await IsSlow(stopping).ConfigureAwait(false))
+        while (Last?.Dialect.LingeringText is { } text && await IsSlow(stopping))
         {
             try
             {
                 // Killing one applier worker makes all of them stop and roll back the partly received transaction,
                 // which was never acknowledged.
-                using var side = await MariadbSession.Open(Settings, Account).ConfigureAwait(false);
-                if (await side.Texts(text, cancel).ConfigureAwait(false) is [var id, ..])
+                using var side = await MariadbSession.Open(Settings, Account);
+                if (await side.Texts(text, cancel) is [var id, ..])
                 {
-                    await side.Do($"kill connection {id}", s_quick, cancel).ConfigureAwait(false);
+                    await side.Do($"kill connection {id}", s_quick, cancel);
                 }
             }
             catch (Exception e) when (IsExpected(e))
@@ -259,14 +259,14 @@ internal sealed class MariadbScene : IDisposable
             }
         }
 
-        return await stopping.ConfigureAwait(false);
+        return await stopping;
     }
 
     /// <summary>Waits until the server has applied all received transactions.</summary>
     /// <returns>An error message, or empty on success.</returns>
     public async Task<string> Apply(TimeSpan limit, CancellationToken cancel)
     {
-        if (await Look(cancel).ConfigureAwait(false) is not { } look)
+        if (await Look(cancel) is not { } look)
         {
             return Refusal;
         }
@@ -285,7 +285,7 @@ internal sealed class MariadbScene : IDisposable
         var text = string.Create(
             CultureInfo.InvariantCulture,
             $"select {look.Dialect.WaitFunction}({MariadbSession.Quoted(GtidText.Own(source.Received))}, {limit.TotalSeconds})");
-        return await Text(text, limit + s_quick, cancel).ConfigureAwait(false) switch
+        return await Text(text, limit + s_quick, cancel) switch
         {
             "0" => "",
             null => Refusal,
@@ -307,12 +307,12 @@ internal sealed class MariadbScene : IDisposable
             Process.Signal(NativeProcess.Terminate);
             while (Process.IsAlive() && Time.GetElapsedTime(began) < limit * 0.75)
             {
-                await Task.Delay(s_pollInterval, Time).ConfigureAwait(false);
+                await Task.Delay(s_pollInterval, Time);
             }
         }
 
         var left = limit - Time.GetElapsedTime(began);
-        var isGone = await Process.KillAll(Time, left > limit / 4 ? left : limit / 4).ConfigureAwait(false);
+        var isGone = await Process.KillAll(Time, left > limit / 4 ? left : limit / 4);
         Forget();
         return isGone;
     }
@@ -330,7 +330,7 @@ internal sealed class MariadbScene : IDisposable
         or InvalidOperationException or System.Net.Sockets.SocketException or UnauthorizedAccessException;
 
     private async Task<bool> IsSlow(Task task) =>
-        await Task.WhenAny(task, Task.Delay(s_hurryInterval, Time)).ConfigureAwait(false) != task;
+        await Task.WhenAny(task, Task.Delay(s_hurryInterval, Time)) != task;
 
     private async Task<T?> With<T>(Func<MariadbSession, Task<T>> act, CancellationToken cancel)
         where T : class
@@ -338,8 +338,8 @@ internal sealed class MariadbScene : IDisposable
         var session = _session;
         try
         {
-            session ??= await Open(cancel).ConfigureAwait(false);
-            return await act(session).ConfigureAwait(false);
+            session ??= await Open(cancel);
+            return await act(session);
         }
         catch (MySqlException refused) when (session is { IsOpen: true })
         {
@@ -356,10 +356,10 @@ internal sealed class MariadbScene : IDisposable
 
     private async Task<MariadbSession> Open(CancellationToken cancel)
     {
-        await _opening.WaitAsync(cancel).ConfigureAwait(false);
+        await _opening.WaitAsync(cancel);
         try
         {
-            return _session ??= await MariadbSession.Open(Settings, Account).ConfigureAwait(false);
+            return _session ??= await MariadbSession.Open(Settings, Account);
         }
         finally
         {

@@ -56,39 +56,39 @@ internal sealed class MariadbSession : IDisposable
     /// <summary>Queries the server's status.</summary>
     public async Task<MariadbLook> Look(CancellationToken cancel)
     {
-        using var turn = await Turn(cancel).ConfigureAwait(false);
+        using var turn = await Turn(cancel);
         await using var command = new MySqlCommand(Dialect.LookText, _connection);
-        await using var reader = await command.ExecuteReaderAsync(CancellationToken.None).ConfigureAwait(false);
+        await using var reader = await command.ExecuteReaderAsync(CancellationToken.None);
         var said = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
         do
         {
-            var hasRow = await reader.ReadAsync(CancellationToken.None).ConfigureAwait(false);
+            var hasRow = await reader.ReadAsync(CancellationToken.None);
             for (var index = 0; hasRow && index < reader.FieldCount; index++)
             {
                 said[reader.GetName(index)] = TextOf(reader, index);
             }
         }
-        while (await reader.NextResultAsync(CancellationToken.None).ConfigureAwait(false));
+        while (await reader.NextResultAsync(CancellationToken.None));
         return Dialect.LookOf(said);
     }
 
     /// <summary>Runs a query that returns a single value. Returns empty for NULL.</summary>
     public async Task<string> Text(string text, TimeSpan timeout, CancellationToken cancel)
     {
-        using var turn = await Turn(cancel).ConfigureAwait(false);
+        using var turn = await Turn(cancel);
         await using var command = Command(text, timeout);
         return Convert.ToString(
-            await command.ExecuteScalarAsync(CancellationToken.None).ConfigureAwait(false), CultureInfo.InvariantCulture) ?? "";
+            await command.ExecuteScalarAsync(CancellationToken.None), CultureInfo.InvariantCulture) ?? "";
     }
 
     /// <summary>Runs a query and returns the first column of every row.</summary>
     public async Task<IReadOnlyList<string>> Texts(string text, CancellationToken cancel)
     {
-        using var turn = await Turn(cancel).ConfigureAwait(false);
+        using var turn = await Turn(cancel);
         await using var command = new MySqlCommand(text, _connection);
-        await using var reader = await command.ExecuteReaderAsync(CancellationToken.None).ConfigureAwait(false);
+        await using var reader = await command.ExecuteReaderAsync(CancellationToken.None);
         var texts = new List<string>();
-        while (await reader.ReadAsync(CancellationToken.None).ConfigureAwait(false))
+        while (await reader.ReadAsync(CancellationToken.None))
         {
             texts.Add(TextOf(reader, 0));
         }
@@ -102,9 +102,9 @@ internal sealed class MariadbSession : IDisposable
     /// <param name="cancel">Cancels only the wait for the connection to become free.</param>
     public async Task Do(string text, TimeSpan timeout, CancellationToken cancel)
     {
-        using var turn = await Turn(cancel).ConfigureAwait(false);
+        using var turn = await Turn(cancel);
         await using var command = Command(text, timeout);
-        await command.ExecuteNonQueryAsync(CancellationToken.None).ConfigureAwait(false);
+        await command.ExecuteNonQueryAsync(CancellationToken.None);
     }
 
     /// <summary>Returns the text as an SQL string literal.</summary>
@@ -130,7 +130,7 @@ internal sealed class MariadbSession : IDisposable
 
     private async Task<IDisposable> Turn(CancellationToken cancel)
     {
-        await _turn.WaitAsync(cancel).ConfigureAwait(false);
+        await _turn.WaitAsync(cancel);
         return new Release(_turn);
     }
 

@@ -45,24 +45,24 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
     /// the clone ends. The deadlock cannot occur while a replica is connected.</summary>
     public async Task Give(CancellationToken cancel)
     {
-        await Answer(cancel).ConfigureAwait(false);
-        if (await scene.Texts($"{Threads} command = 'clone' order by id", cancel).ConfigureAwait(false) is not { } copies)
+        await Answer(cancel);
+        if (await scene.Texts($"{Threads} command = 'clone' order by id", cancel) is not { } copies)
         {
             return;
         }
 
         if (_heldFor is { } held && !copies.Contains(held))
         {
-            var error = await scene.Do(sql => $"set global {sql.Waiting} = 1; set global read_only = 0", cancel).ConfigureAwait(false);
+            var error = await scene.Do(sql => $"set global {sql.Waiting} = 1; set global read_only = 0", cancel);
             _heldFor = error.Length == 0 ? null : held;
         }
         else if (copies is [var copy, ..] && await scene.Texts(
             $"{Threads} state like 'Waiting for semi-sync ACK%' and time >= 2 and not exists ({Threads} command like 'Binlog Dump%')",
-            cancel).ConfigureAwait(false) is { Count: > 0 })
+            cancel) is { Count: > 0 })
         {
             scene.Log("sends away clients whose commits no replica can have yet: the first copy could not be made otherwise");
             _heldFor = copy;
-            await FreeWaiting(cancel).ConfigureAwait(false);
+            await FreeWaiting(cancel);
         }
     }
 
@@ -81,29 +81,29 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
         ];
         try
         {
-            if (await Ask(record.Primary, cancel).ConfigureAwait(false) is { Length: > 0 } refusal)
+            if (await Ask(record.Primary, cancel) is { Length: > 0 } refusal)
             {
                 return ("", refusal);
             }
 
             // The staging directory must not exist, because the clone plugin creates it.
-            await RemoveSeed().ConfigureAwait(false);
+            await RemoveSeed();
             scene.Account.Files(() => FolderPlace.Delete(fresh));
             scene.Account.MakeFolder(folder, (UnixFileMode)0b111_000_000);
             using var making = PipedProgram.Start(scene.Account, [.. words, "--initialize-insecure", "--init-file=/dev/null"]);
-            if (await making.End(cancel).WaitAsync(s_seedTimeout, cancel).ConfigureAwait(false) is { Length: > 0 } why)
+            if (await making.End(cancel).WaitAsync(s_seedTimeout, cancel) is { Length: > 0 } why)
             {
                 return ("", $"no server can be made that takes the copy: {why}");
             }
 
             using var server = PipedProgram.Start(scene.Account, [.. words, MysqlDialect.Plugins, "--init-file=/dev/null"]);
-            using var session = await Meet(seed with { User = "root" }, server.End(cancel), cancel).ConfigureAwait(false);
-            return ("", await Clone(session, record, fresh, cancel).ConfigureAwait(false));
+            using var session = await Meet(seed with { User = "root" }, server.End(cancel), cancel);
+            return ("", await Clone(session, record, fresh, cancel));
         }
         finally
         {
-            await RemoveSeed().ConfigureAwait(false);
-            await scene.Facts.Say(Wanted, null, CancellationToken.None).ConfigureAwait(false);
+            await RemoveSeed();
+            await scene.Facts.Say(Wanted, null, CancellationToken.None);
         }
     }
 
@@ -112,14 +112,14 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
     /// transactions to the copy.</summary>
     public async Task ClearUp(CancellationToken cancel)
     {
-        await RemoveSeed().ConfigureAwait(false);
+        await RemoveSeed();
         scene.Account.Files(() => FolderPlace.Delete(Path.Combine(scene.Settings.Data, MariadbFolder.Fresh)));
         if (scene.Folder.Mark?.Run != DataMark.Copy)
         {
             return;
         }
 
-        var configured = await scene.Programs.Configured(cancel).ConfigureAwait(false);
+        var configured = await scene.Programs.Configured(cancel);
         var named = MariadbPrograms.ValueOf(configured, "log-bin-index") is { Length: > 0 } own
             ? Path.HasExtension(own) ? own : own + ".index"
             : Path.ChangeExtension(MariadbPrograms.ValueOf(configured, "log-bin") ?? "", ".index");
@@ -139,7 +139,7 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
         var wish = began.ToString(CultureInfo.InvariantCulture);
         while (scene.Time.GetElapsedTime(began) < s_answerTimeout && scene.Facts.PrimaryAt(primary) is not null)
         {
-            await scene.Facts.Say(Wanted, wish, cancel).ConfigureAwait(false);
+            await scene.Facts.Say(Wanted, wish, cancel);
             if (scene.Facts.Said(primary, Answered)?.Split(':', 2) is [var wishes, var tables]
                 && wishes.Split(',').Contains(wish))
             {
@@ -147,7 +147,7 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
                     : $"a copy of {primary} would lack the rows of {tables}: there, set sql_log_bin = 0; alter table ... engine = InnoDB";
             }
 
-            await Task.Delay(s_lookInterval, scene.Time, cancel).ConfigureAwait(false);
+            await Task.Delay(s_lookInterval, scene.Time, cancel);
         }
 
         return $"{primary} does not say whether it can be copied";
@@ -159,12 +159,12 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
         var wishes = string.Join(',', facts.Cluster.Members.Select(node => facts.Said(node, Wanted)).OfType<string>());
         if (wishes.Length == 0)
         {
-            await facts.Say(Answered, null, cancel).ConfigureAwait(false);
+            await facts.Say(Answered, null, cancel);
         }
         else if (facts.Said(facts.Cluster.Self, Answered)?.Split(':')[0] != wishes
-            && await scene.Texts(LostTables, cancel).ConfigureAwait(false) is { } tables)
+            && await scene.Texts(LostTables, cancel) is { } tables)
         {
-            await facts.Say(Answered, $"{wishes}:{SafeText.Of(string.Join(", ", tables))}", cancel).ConfigureAwait(false);
+            await facts.Say(Answered, $"{wishes}:{SafeText.Of(string.Join(", ", tables))}", cancel);
         }
     }
 
@@ -173,24 +173,23 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
     // writes have been disconnected.
     private async Task FreeWaiting(CancellationToken cancel)
     {
-        using var side = await Open(scene.Settings, scene.Account).ConfigureAwait(false);
+        using var side = await Open(scene.Settings, scene.Account);
         var sealing = side.Do(side.Dialect.Seal, s_sealTimeout, cancel);
         var isQueued = $"{Threads} id = {side.Id} and state in ('Waiting for global read lock', 'Waiting for commit lock')";
-        while (!sealing.IsCompleted && await scene.Texts(isQueued, cancel).ConfigureAwait(false) is not [_])
+        while (!sealing.IsCompleted && await scene.Texts(isQueued, cancel) is not [_])
         {
-            await Task.WhenAny(sealing, Task.Delay(s_lookInterval, scene.Time, cancel)).ConfigureAwait(false);
+            await Task.WhenAny(sealing, Task.Delay(s_lookInterval, scene.Time, cancel));
         }
 
-        if (await scene.SendClientsAway(cancel, spared: $"id = {side.Id}").ConfigureAwait(false) && !sealing.IsCompleted
+        if (await scene.SendClientsAway(cancel, spared: $"id = {side.Id}") && !sealing.IsCompleted
             && await scene.Do(
-                sql => $"set global {sql.Waiting} = 0; {sql.Seal}; set global {sql.Waiting} = 1", s_endTimeout, cancel)
-                .ConfigureAwait(false) is { Length: > 0 } error)
+                sql => $"set global {sql.Waiting} = 0; {sql.Seal}; set global {sql.Waiting} = 1", s_endTimeout, cancel) is { Length: > 0 } error)
         {
             scene.Log($"the server may acknowledge without a copy, and is killed: {error}");
-            await scene.End(isClean: false, s_endTimeout).ConfigureAwait(false);
+            await scene.End(isClean: false, s_endTimeout);
         }
 
-        await sealing.ConfigureAwait(false);
+        await sealing;
     }
 
     private async Task<MariadbSession> Meet(MariadbSettings seed, Task<string> ended, CancellationToken cancel)
@@ -199,15 +198,15 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
         {
             try
             {
-                return await Open(seed, scene.Account).ConfigureAwait(false);
+                return await Open(seed, scene.Account);
             }
             catch (MySqlException) when (scene.Time.GetElapsedTime(began) < s_seedTimeout)
             {
-                await Task.Delay(s_lookInterval, scene.Time, cancel).ConfigureAwait(false);
+                await Task.Delay(s_lookInterval, scene.Time, cancel);
             }
         }
 
-        throw new IOException($"the server that was to take it ended: {await ended.ConfigureAwait(false)}");
+        throw new IOException($"the server that was to take it ended: {await ended}");
     }
 
     private async Task<string> Clone(MariadbSession seed, SyncRecord record, string fresh, CancellationToken cancel)
@@ -222,17 +221,17 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
         // Watch the primary during the clone, because the plugin would wait for minutes if the primary disappeared.
         while (facts.Record?.Reached.Timeline == record.Reached.Timeline && facts.PrimaryAt(record.Primary) is not null)
         {
-            await Task.Delay(s_lookInterval, scene.Time, cancel).ConfigureAwait(false);
+            await Task.Delay(s_lookInterval, scene.Time, cancel);
             if (cloning.Exception?.InnerException is MySqlException refused
                 && (refused.Number == TooManyCopies || refused.Message.Contains($" {TooManyCopies} ", StringComparison.Ordinal)))
             {
-                await Task.Delay(s_busyInterval, scene.Time, cancel).ConfigureAwait(false);
+                await Task.Delay(s_busyInterval, scene.Time, cancel);
                 scene.Account.Files(() => FolderPlace.Delete(fresh));
                 cloning = seed.Do(text, s_copyTimeout, cancel);
             }
             else if (cloning.IsCompleted)
             {
-                await cloning.ConfigureAwait(false);
+                await cloning;
                 return "";
             }
         }
@@ -244,7 +243,7 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
     private async Task RemoveSeed()
     {
         using var process = new ServerProcess(scene.Folder.SeedFolder, scene.Account, MariadbPrograms.ProcessNames);
-        await process.KillAll(scene.Time, s_endTimeout).ConfigureAwait(false);
+        await process.KillAll(scene.Time, s_endTimeout);
         scene.Account.Files(() => FolderPlace.Delete(scene.Folder.SeedFolder));
     }
 }

@@ -71,8 +71,8 @@ internal sealed class PipedProgram : IDisposable
             // The child exited before it had read all of its input.
         }
 
-        await _process.WaitForExitAsync(cancel).ConfigureAwait(false);
-        await _listening.ConfigureAwait(false);
+        await _process.WaitForExitAsync(cancel);
+        await _listening;
         return _process.ExitCode == 0 ? "" : SafeText.Of(LastWords());
     }
 
@@ -102,7 +102,7 @@ internal sealed class PipedProgram : IDisposable
 
     private async Task Listen()
     {
-        while (await _process.StandardError.ReadLineAsync().ConfigureAwait(false) is { } line)
+        while (await _process.StandardError.ReadLineAsync() is { } line)
         {
             _said.Append(line).Append('\n');
             _said.Remove(0, Math.Max(0, _said.Length - KeptLetters));

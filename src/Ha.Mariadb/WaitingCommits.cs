@@ -18,31 +18,31 @@ internal sealed class WaitingCommits(MariadbScene scene)
     /// of them sees such a commit succeed.</summary>
     public async Task Free(CancellationToken cancel)
     {
-        if (await scene.Texts($"{Threads} {Waits} and time >= 2", cancel).ConfigureAwait(false) is not [_, ..])
+        if (await scene.Texts($"{Threads} {Waits} and time >= 2", cancel) is not [_, ..])
         {
             return;
         }
 
-        using var side = await MariadbSession.Open(scene.Settings, scene.Account).ConfigureAwait(false);
+        using var side = await MariadbSession.Open(scene.Settings, scene.Account);
         var locking = side.Do("flush tables with read lock", s_timeout * 2, CancellationToken.None);
         try
         {
             // Wait until the FLUSH statement is queued for its lock. From then on, new writes queue behind it.
             while (!locking.IsCompleted && await scene.Texts(
-                $"{Threads} id = {side.Id} and state = 'Waiting for backup lock'", cancel).ConfigureAwait(false) is not [_])
+                $"{Threads} id = {side.Id} and state = 'Waiting for backup lock'", cancel) is not [_])
             {
-                await Task.Delay(s_lookInterval, scene.Time, cancel).ConfigureAwait(false);
+                await Task.Delay(s_lookInterval, scene.Time, cancel);
             }
 
-            if (!locking.IsCompleted && !await SendAway().ConfigureAwait(false))
+            if (!locking.IsCompleted && !await SendAway())
             {
                 scene.Log("the server may acknowledge without a copy, and is killed: its clients could not be sent away");
-                await scene.End(isClean: false, s_timeout).ConfigureAwait(false);
+                await scene.End(isClean: false, s_timeout);
             }
         }
         finally
         {
-            await scene.Do($"kill connection {side.Id}", CancellationToken.None).ConfigureAwait(false);
+            await scene.Do($"kill connection {side.Id}", CancellationToken.None);
             await locking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -55,9 +55,9 @@ internal sealed class WaitingCommits(MariadbScene scene)
         var areGone = false;
         for (var began = scene.Time.GetTimestamp(); scene.Time.GetElapsedTime(began) < s_timeout;)
         {
-            areGone = areGone || await scene.SendClientsAway(CancellationToken.None, spared).ConfigureAwait(false);
+            areGone = areGone || await scene.SendClientsAway(CancellationToken.None, spared);
             var left = !areGone ? null
-                : await scene.Texts($"{Threads} {Waits} or state = 'Commit'", CancellationToken.None).ConfigureAwait(false);
+                : await scene.Texts($"{Threads} {Waits} or state = 'Commit'", CancellationToken.None);
             if (left is [])
             {
                 return true;
@@ -65,10 +65,10 @@ internal sealed class WaitingCommits(MariadbScene scene)
 
             foreach (var id in left ?? [])
             {
-                await scene.Do($"kill connection {id}", CancellationToken.None).ConfigureAwait(false);
+                await scene.Do($"kill connection {id}", CancellationToken.None);
             }
 
-            await Task.Delay(s_lookInterval, scene.Time).ConfigureAwait(false);
+            await Task.Delay(s_lookInterval, scene.Time);
         }
 
         return false;

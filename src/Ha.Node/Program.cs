@@ -4,7 +4,7 @@ using Ha.Node.Commands;
 using Ha.Node.Events;
 
 return AgentTools.Called() is { } tool
-    ? await AgentTools.Run(tool, args, () => BuiltInAgents.Catalog, Console.Out, Console.Error).ConfigureAwait(false)
+    ? await AgentTools.Run(tool, args, () => BuiltInAgents.Catalog, Console.Out, Console.Error)
     : args is [HistoryProcess.Verb, .. var order]
     ? HistoryProcess.CarryOut(order, Console.In, Console.Out, Console.Error)
-    : await CommandTree.Run(args).ConfigureAwait(false);
+    : await CommandTree.Run(args);

@@ -58,7 +58,7 @@ public static class HostInspection
         try
         {
             findings.AddRange(Folder(settings, account));
-            findings.AddRange(await Version(folder, settings, account, cancel).ConfigureAwait(false));
+            findings.AddRange(await Version(folder, settings, account, cancel));
             findings.AddRange(Locks(settings, account));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -70,8 +70,7 @@ public static class HostInspection
         var own = folder.HasData ? folder.Control().Control?.SystemId : null;
         var answers = await Task.WhenAll(nodes.Select(async node => (
             node.Node,
-            Answer: await ReplicationProbe.Ask(settings, node.Address, from: null, cancel).ConfigureAwait(false))))
-            .ConfigureAwait(false);
+            Answer: await ReplicationProbe.Ask(settings, node.Address, from: null, cancel))));
         findings.AddRange(answers.SelectMany(one => Servers(settings, one.Node, own, one.Answer)));
         return findings.ToValueList();
     }
@@ -130,7 +129,7 @@ public static class HostInspection
         }
 
         // The server's account may control this binary, so run it as that account rather than as root.
-        var end = await account.Run(program, ["--version"], s_environment, s_versionTimeout, cancel).ConfigureAwait(false);
+        var end = await account.Run(program, ["--version"], s_environment, s_versionTimeout, cancel);
         var major = MajorOf(end.Output);
         return major.Length > 0 && major != version.ToString(CultureInfo.InvariantCulture)
             ? [new HostFinding(

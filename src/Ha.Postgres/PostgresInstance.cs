@@ -63,9 +63,9 @@ internal sealed class PostgresInstance : IDatabaseInstance
             return (NotInstalled, unreadable);
         }
 
-        using var turn = await _turns.Take(cancel).ConfigureAwait(false);
-        if (_scene.Process.Find() && await _scene.Look(cancel).ConfigureAwait(false) is { IsPrimary: true }
-            && !await _scene.End(limit / 2).ConfigureAwait(false))
+        using var turn = await _turns.Take(cancel);
+        if (_scene.Process.Find() && await _scene.Look(cancel) is { IsPrimary: true }
+            && !await _scene.End(limit / 2))
         {
             return (Failed, "a primary runs here, and cannot be ended");
         }
@@ -76,19 +76,19 @@ internal sealed class PostgresInstance : IDatabaseInstance
         var step = _join.Plan();
         if (step == JoinStep.Refuse)
         {
-            await _join.Step(cancel).ConfigureAwait(false);
+            await _join.Step(cancel);
             return (NotInstalled, _join.Trouble);
         }
 
         if (step == JoinStep.Start && !_scene.Process.IsAlive()
-            && await _join.Step(cancel).ConfigureAwait(false) is { Length: > 0 } error)
+            && await _join.Step(cancel) is { Length: > 0 } error)
         {
             return (Failed, error);
         }
 
         // Wait for a normal startup only. Rewinding, cloning and waiting for a primary continue in the background.
         var began = _scene.Time.GetTimestamp();
-        while (step == JoinStep.Start && await _scene.Look(cancel).ConfigureAwait(false) is null)
+        while (step == JoinStep.Start && await _scene.Look(cancel) is null)
         {
             if (!_scene.Process.Find() && _scene.Time.GetElapsedTime(began) > s_appearTimeout)
             {
@@ -103,17 +103,17 @@ internal sealed class PostgresInstance : IDatabaseInstance
                 return (Ok, "");
             }
 
-            await Task.Delay(s_readyInterval, _scene.Time, cancel).ConfigureAwait(false);
+            await Task.Delay(s_readyInterval, _scene.Time, cancel);
         }
 
-        await Round(cancel).ConfigureAwait(false);
+        await Round(cancel);
         return (Ok, "");
     }
 
     /// <summary>Stops the server.</summary>
     public async Task<(int Code, string Reason)> Stop(TimeSpan limit)
     {
-        var (_, error) = await Lower(ServerRole.Stopped, limit).ConfigureAwait(false);
+        var (_, error) = await Lower(ServerRole.Stopped, limit);
         return error.Length == 0 ? (Ok, "") : (Failed, error);
     }
 
@@ -133,7 +133,7 @@ internal sealed class PostgresInstance : IDatabaseInstance
         // again. Changing it would cost another cluster commit while clients wait for the failover.
         var score = _scene.Facts.ScoreOf(_scene.Facts.Cluster.Self) == PromotionScoreMachine.Unfit
             ? PromotionScoreMachine.Unfit : (int?)null;
-        var (_, error) = await Lower(ServerRole.Standby, limit, score).ConfigureAwait(false);
+        var (_, error) = await Lower(ServerRole.Standby, limit, score);
         if (error.Length > 0)
         {
             return (Failed, error);
@@ -150,16 +150,16 @@ internal sealed class PostgresInstance : IDatabaseInstance
         using var patience = new CancellationTokenSource(s_tellTimeout, _scene.Time);
         var facts = _scene.Facts;
         if (facts.Record is { } record && record.Primary == facts.Cluster.Self && !_scene.Process.IsAlive()
-            && await _scene.Report(patience.Token).ConfigureAwait(false) is { IsAtRest: true } own)
+            && await _scene.Report(patience.Token) is { IsAtRest: true } own)
         {
-            await facts.AnswerAtEnd(record, own, patience.Token).ConfigureAwait(false);
+            await facts.AnswerAtEnd(record, own, patience.Token);
         }
     }
 
     /// <summary>Promotes the server to primary.</summary>
     public async Task<(int Code, string Reason)> Promote(TimeSpan limit, CancellationToken cancel)
     {
-        using var turn = await _turns.Take(cancel).ConfigureAwait(false);
+        using var turn = await _turns.Take(cancel);
         if (_scene.Last is { IsPrimary: true } && _wanted == ServerRole.Primary && _scene.Process.IsAlive())
         {
             return (Ok, "");
@@ -170,7 +170,7 @@ internal sealed class PostgresInstance : IDatabaseInstance
             return (Failed, _join.Trouble.Length > 0 ? _join.Trouble : "the server does not run yet");
         }
 
-        var (list, error) = await _promotion.Run(limit / 2, cancel).ConfigureAwait(false);
+        var (list, error) = await _promotion.Run(limit / 2, cancel);
         if (list is null)
         {
             _scene.Log($"is not promoted: {error}");
@@ -193,7 +193,7 @@ internal sealed class PostgresInstance : IDatabaseInstance
         {
             if (_wanted == ServerRole.Stopped)
             {
-                await Adopt(cancel).ConfigureAwait(false);
+                await Adopt(cancel);
             }
 
             return _failure.Length > 0
@@ -226,7 +226,7 @@ internal sealed class PostgresInstance : IDatabaseInstance
             var score = _scene.Facts.HasHeirs ? PromotionScoreMachine.Unfit : (int?)null;
             var telling = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             var lowering = Lower(ServerRole.Stopped, TimeSpan.FromSeconds(5), score, telling.SetResult);
-            await (await Task.WhenAny(telling.Task, lowering).ConfigureAwait(false)).ConfigureAwait(false);
+            await (await Task.WhenAny(telling.Task, lowering));
             return (NotRunning, _failure);
         }
 
@@ -243,8 +243,8 @@ internal sealed class PostgresInstance : IDatabaseInstance
 
     private async Task Adopt(CancellationToken cancel)
     {
-        using var turn = await _turns.Take(cancel).ConfigureAwait(false);
-        if (_wanted != ServerRole.Stopped || await _scene.Look(cancel).ConfigureAwait(false) is not { } look)
+        using var turn = await _turns.Take(cancel);
+        if (_wanted != ServerRole.Stopped || await _scene.Look(cancel) is not { } look)
         {
             return;
         }
@@ -259,15 +259,15 @@ internal sealed class PostgresInstance : IDatabaseInstance
         ServerRole role, TimeSpan limit, int? score = null, Action? isTelling = null)
     {
         var began = _scene.Time.GetTimestamp();
-        using var turn = await _turns.Interrupt().ConfigureAwait(false);
+        using var turn = await _turns.Interrupt();
         _wanted = role;
         using var patience = new CancellationTokenSource(s_tellTimeout, _scene.Time);
         var told = Task.WhenAll(
             Quiet(() => _scene.Facts.Score(score, patience.Token)),
             Quiet(() => _scene.Facts.SayNoPrimary(patience.Token)));
         isTelling?.Invoke();
-        var isGone = await _scene.End((limit - _scene.Time.GetElapsedTime(began)) * EndShare).ConfigureAwait(false);
-        await told.ConfigureAwait(false);
+        var isGone = await _scene.End((limit - _scene.Time.GetElapsedTime(began)) * EndShare);
+        await told;
         return isGone ? (true, "") : (false, "a process of the server cannot be ended");
     }
 
@@ -281,13 +281,13 @@ internal sealed class PostgresInstance : IDatabaseInstance
         WatchProcess();
         if (_wanted == ServerRole.Primary)
         {
-            await _promotion.TakeBack(cancel).ConfigureAwait(false);
+            await _promotion.TakeBack(cancel);
         }
 
-        await AnswerQuestions(cancel).ConfigureAwait(false);
+        await AnswerQuestions(cancel);
         if (_wanted == ServerRole.Standby)
         {
-            await _promotion.Prepare(cancel).ConfigureAwait(false);
+            await _promotion.Prepare(cancel);
             if (_join.IsAstray && _scene.Process.IsAlive())
             {
                 _join.Point();
@@ -305,15 +305,15 @@ internal sealed class PostgresInstance : IDatabaseInstance
             if (_wanted == ServerRole.Standby && _failure.Length == 0
                 && (_scene.Last is null || _join.Trouble.Length > 0))
             {
-                await _join.Step(cancel).ConfigureAwait(false);
+                await _join.Step(cancel);
             }
 
             return;
         }
 
-        if (await _scene.Look(cancel).ConfigureAwait(false) is { } look)
+        if (await _scene.Look(cancel) is { } look)
         {
-            await Keep(look, cancel).ConfigureAwait(false);
+            await Keep(look, cancel);
         }
     }
 
@@ -344,7 +344,7 @@ internal sealed class PostgresInstance : IDatabaseInstance
             {
                 // Another node has been promoted in the meantime. Kill this server so that it accepts no more writes.
                 _scene.Log($"{record.Primary} was promoted meanwhile: this server is killed");
-                await _scene.Process.KillAll(_scene.Time, TimeSpan.FromSeconds(5)).ConfigureAwait(false);
+                await _scene.Process.KillAll(_scene.Time, TimeSpan.FromSeconds(5));
                 return;
             }
 
@@ -355,15 +355,15 @@ internal sealed class PostgresInstance : IDatabaseInstance
                 _ended();
             }
 
-            var note = await _care.Step(look, timeline, cancel).ConfigureAwait(false);
+            var note = await _care.Step(look, timeline, cancel);
             var notes = (string[])[note, _scene.Folder.Space()];
-            await facts.Note(string.Join("; ", notes.Where(note => note.Length > 0)), cancel).ConfigureAwait(false);
+            await facts.Note(string.Join("; ", notes.Where(note => note.Length > 0)), cancel);
         }
         else if (look.IsPrimary)
         {
             _failure = "the server accepts writes, and nobody promoted it";
         }
-        else if (await _join.Follow(look, cancel).ConfigureAwait(false))
+        else if (await _join.Follow(look, cancel))
         {
             return;
         }
@@ -381,12 +381,12 @@ internal sealed class PostgresInstance : IDatabaseInstance
             await facts.Score(
                 _failure.Length > 0 ? null
                     : PromotionScoreMachine.Of(new ScoreView(self, state, facts.Record, own, known)),
-                cancel).ConfigureAwait(false);
+                cancel);
         }
 
         if (facts.Record is null && _answered.Add("first"))
         {
-            await facts.Answer("first", new DataReport(self, look.SystemId, own, !look.IsPrimary), cancel).ConfigureAwait(false);
+            await facts.Answer("first", new DataReport(self, look.SystemId, own, !look.IsPrimary), cancel);
         }
     }
 
@@ -395,9 +395,9 @@ internal sealed class PostgresInstance : IDatabaseInstance
         foreach (var question in _scene.Facts.Questions.Where(question => !_answered.Contains(question)).ToList())
         {
             _scene.Process.Find();
-            if (await _scene.LetGo(cancel).ConfigureAwait(false)
-                && await _scene.Report(cancel).ConfigureAwait(false) is { } own
-                && (await _scene.Facts.Answer(question, own, cancel).ConfigureAwait(false)).Length == 0)
+            if (await _scene.LetGo(cancel)
+                && await _scene.Report(cancel) is { } own
+                && (await _scene.Facts.Answer(question, own, cancel)).Length == 0)
             {
                 _answered.Add(question);
                 if (_wanted == ServerRole.Standby && _scene.Process.IsAlive())
@@ -412,7 +412,7 @@ internal sealed class PostgresInstance : IDatabaseInstance
     {
         try
         {
-            await act().ConfigureAwait(false);
+            await act();
         }
         catch (OperationCanceledException)
         {

@@ -46,9 +46,9 @@ internal sealed class PrimaryCare(ServerScene scene)
     /// <returns>Warnings for the administrator, or empty if there are none.</returns>
     public async Task<string> Step(ServerLook look, int timeline, CancellationToken cancel)
     {
-        await Rarely(cancel).ConfigureAwait(false);
-        await Ready(timeline, cancel).ConfigureAwait(false);
-        var notes = (string[])[await List(look, cancel).ConfigureAwait(false), scene.KeepCommits(look), _exceptions];
+        await Rarely(cancel);
+        await Ready(timeline, cancel);
+        var notes = (string[])[await List(look, cancel), scene.KeepCommits(look), _exceptions];
         return string.Join("; ", notes.Where(note => note.Length > 0));
     }
 
@@ -59,15 +59,15 @@ internal sealed class PrimaryCare(ServerScene scene)
         var cluster = scene.Facts.Cluster;
         var nodes = cluster.Nodes.Where(node => node != cluster.Self).ToValueList();
         if ((nodes == _slotsFor && scene.Time.GetElapsedTime(_slotsAt) < s_slotInterval)
-            || await scene.Session(cancel).ConfigureAwait(false) is not { } session)
+            || await scene.Session(cancel) is not { } session)
         {
             return;
         }
 
-        await session.Do(SlotsText(nodes), TimeSpan.FromSeconds(5), cancel).ConfigureAwait(false);
+        await session.Do(SlotsText(nodes), TimeSpan.FromSeconds(5), cancel);
         (_slotsFor, _slotsAt) = (nodes, scene.Time.GetTimestamp());
         var exceptions = scene.Settings.Rule.Needed == 0 ? ""
-            : await session.Text(CommitChecks.ExceptionsText, cancel).ConfigureAwait(false);
+            : await session.Text(CommitChecks.ExceptionsText, cancel);
         _exceptions = exceptions.Length == 0 ? "" : $"acknowledges without a copy what comes from {exceptions}";
     }
 
@@ -89,7 +89,7 @@ internal sealed class PrimaryCare(ServerScene scene)
     {
         var fork = scene.Folder.ForkOf(timeline);
         _checkpoint ??= Checkpoint();
-        await scene.Facts.SayPrimary(fork, _checkpoint.IsCompletedSuccessfully, cancel).ConfigureAwait(false);
+        await scene.Facts.SayPrimary(fork, _checkpoint.IsCompletedSuccessfully, cancel);
         if (_checkpoint.IsFaulted)
         {
             _checkpoint = null;
@@ -98,8 +98,8 @@ internal sealed class PrimaryCare(ServerScene scene)
 
     private async Task Checkpoint()
     {
-        using var session = await ServerSession.Open(scene.Settings, scene.Account, "ha:postgresql checkpoint").ConfigureAwait(false);
-        await session.Do("checkpoint", TimeSpan.FromMinutes(10), CancellationToken.None).ConfigureAwait(false);
+        using var session = await ServerSession.Open(scene.Settings, scene.Account, "ha:postgresql checkpoint");
+        await session.Do("checkpoint", TimeSpan.FromMinutes(10), CancellationToken.None);
     }
 
     private bool IsWithin(TimeSpan time) => _promotedAt is { } at && scene.Time.GetElapsedTime(at) < time;
@@ -130,7 +130,7 @@ internal sealed class PrimaryCare(ServerScene scene)
         switch (SyncListMachine.Next(view))
         {
             case SyncStep.Commit commit:
-                var error = await facts.Write(record, commit.Record, cancel).ConfigureAwait(false);
+                var error = await facts.Write(record, commit.Record, cancel);
                 return error.Length > 0 ? $"the list of synchronous standbys could not be committed: {error}" : "";
             case SyncStep.Obey obey:
                 scene.Log($"waits for {(obey.List.Text.Length > 0 ? obey.List.Text : "no standby")} from now on");
@@ -138,7 +138,7 @@ internal sealed class PrimaryCare(ServerScene scene)
                 (_obeyed, _obeyedFrom, _changedAt) = (obey.List, null, scene.Time.GetTimestamp());
                 return "";
             case SyncStep.Rest rest:
-                await Reached(record, look, cancel).ConfigureAwait(false);
+                await Reached(record, look, cancel);
                 return rest.Note;
             default:
                 return "";
@@ -159,7 +159,7 @@ internal sealed class PrimaryCare(ServerScene scene)
                     Serial = record.Serial + 1,
                     Reached = new WalPosition(scene.Folder.LatestTimeline(), look.Lsn),
                 },
-                cancel).ConfigureAwait(false);
+                cancel);
         }
     }
 }

@@ -62,12 +62,12 @@ public static class ReplicationProbe
         try
         {
             var connection = new PhysicalReplicationConnection(ConnectionTo(settings, address));
-            await using var end = connection.ConfigureAwait(false);
-            await connection.Open(cancel).ConfigureAwait(false);
-            var identity = await connection.IdentifySystem(cancel).ConfigureAwait(false);
+            await using var end = connection;
+            await connection.Open(cancel);
+            var identity = await connection.IdentifySystem(cancel);
             return !ulong.TryParse(identity.SystemId, out var id)
                 ? new ReplicationAnswer.Silent($"its identity is '{SafeText.Of(identity.SystemId)}'")
-                : (from is { } position ? await LogFrom(connection, position, cancel).ConfigureAwait(false) : null)
+                : (from is { } position ? await LogFrom(connection, position, cancel) : null)
                     ?? new ReplicationAnswer.Welcome(id);
         }
         catch (PostgresException e)
@@ -95,13 +95,13 @@ public static class ReplicationProbe
         try
         {
             var connection = new NpgsqlConnection(ConnectionTo(settings, address) + ";Database=postgres;Pooling=false");
-            await using var end = connection.ConfigureAwait(false);
-            await connection.OpenAsync(cancel).ConfigureAwait(false);
+            await using var end = connection;
+            await connection.OpenAsync(cancel);
             await using var command = new NpgsqlCommand(
                 "select coalesce(array_agg(place order by place), '{}') from (select pg_tablespace_location(oid) as place "
                 + "from pg_tablespace) s where place like '/%'",
                 connection);
-            return await command.ExecuteScalarAsync(cancel).ConfigureAwait(false) is string[] places
+            return await command.ExecuteScalarAsync(cancel) is string[] places
                 ? places.ToValueList() : [];
         }
         catch (Exception e) when (ServerScene.IsExpected(e))
@@ -123,7 +123,7 @@ public static class ReplicationProbe
         {
             var log = connection.StartReplication(
                 new NpgsqlLogSequenceNumber(position.Lsn), patience.Token, (uint)position.Timeline);
-            await foreach (var _ in log.ConfigureAwait(false))
+            await foreach (var _ in log)
             {
                 break;
             }

@@ -41,7 +41,7 @@ internal sealed class ServerPrograms(PostgresSettings settings, ServerAccount ac
     {
         account.MakeFolder(settings.SocketFolder, ForAll);
         if (ServerVersions.HasStatsFolder(folder.Version ?? 0)
-            && await Setting("stats_temp_directory", cancel).ConfigureAwait(false) is ['/', ..] statistics)
+            && await Setting("stats_temp_directory", cancel) is ['/', ..] statistics)
         {
             // On Debian this directory is under /run and disappears at each boot. Without it, autovacuum never runs.
             account.MakeFolder(statistics, OwnerOnly);
@@ -51,7 +51,7 @@ internal sealed class ServerPrograms(PostgresSettings settings, ServerAccount ac
         {
             // Cache the value until the configuration file changes. Reading it spawns a process, and clients may be
             // waiting for this start.
-            _commit = (folder.ConfiguredAt, await Setting("synchronous_commit", cancel).ConfigureAwait(false));
+            _commit = (folder.ConfiguredAt, await Setting("synchronous_commit", cancel));
         }
 
         var commit = settings.Rule.Needed == 0 ? null : CommitChecks.Promised(_commit.Value);
@@ -66,7 +66,7 @@ internal sealed class ServerPrograms(PostgresSettings settings, ServerAccount ac
         return await Run(
             "pg_ctl",
             ["start", "-W", "-s", "-D", settings.Data, "-l", folder.StartLog, "-o", options],
-            folder.Environment(), s_startTimeout, CancellationToken.None).ConfigureAwait(false);
+            folder.Environment(), s_startTimeout, CancellationToken.None);
     }
 
     /// <summary>Runs pg_rewind to remove changes that the primary never had.</summary>
@@ -83,7 +83,7 @@ internal sealed class ServerPrograms(PostgresSettings settings, ServerAccount ac
             // Run crash recovery here. This version of pg_rewind would run it with a server that expects its
             // configuration in the data directory.
             config = ["--no-ensure-shutdown"];
-            if (await Recover(timeout, cancel).ConfigureAwait(false) is { Length: > 0 } error)
+            if (await Recover(timeout, cancel) is { Length: > 0 } error)
             {
                 return error;
             }
@@ -91,7 +91,7 @@ internal sealed class ServerPrograms(PostgresSettings settings, ServerAccount ac
 
         return await Run(
             "pg_rewind", ["--target-pgdata", settings.Data, "--source-server", Source(address), .. config],
-            Password, timeout, cancel).ConfigureAwait(false);
+            Password, timeout, cancel);
     }
 
     /// <summary>Takes a base backup of the primary and replaces the local data with it. The old data is deleted only
@@ -105,7 +105,7 @@ internal sealed class ServerPrograms(PostgresSettings settings, ServerAccount ac
         try
         {
             account.MakeFolder(settings.Data, OwnerOnly);
-            var copy = await account.As(() => DataCopy.Begin(settings.Data, tablespaces)).ConfigureAwait(false);
+            var copy = await account.As(() => DataCopy.Begin(settings.Data, tablespaces));
             if (!copy.IsComplete)
             {
                 var error = await Run(
@@ -113,14 +113,14 @@ internal sealed class ServerPrograms(PostgresSettings settings, ServerAccount ac
                     [
                         "-D", copy.Fresh, "-d", Source(address), "-X", "stream", "-c", "fast", "--no-password", .. copy.Arguments,
                     ],
-                    Password, timeout, cancel).ConfigureAwait(false);
+                    Password, timeout, cancel);
                 if (error.Length > 0)
                 {
                     return error;
                 }
             }
 
-            await account.As(copy.PutInPlace).ConfigureAwait(false);
+            await account.As(copy.PutInPlace);
             return "";
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -135,15 +135,14 @@ internal sealed class ServerPrograms(PostgresSettings settings, ServerAccount ac
     {
         var end = await account.Run(
             Path.Combine(folder.Programs, "postgres"), ["-C", name, "-D", settings.Data, .. Config], s_noEnvironment, s_startTimeout,
-            cancel).ConfigureAwait(false);
+            cancel);
         return end.ExitCode == 0 ? end.Output.Trim() : "";
     }
 
     private async Task<string> Recover(TimeSpan timeout, CancellationToken cancel) =>
         folder.Control().Control is { IsAtRest: true } ? ""
             : await Run(
-                "postgres", ["--single", "-F", "-D", settings.Data, .. Config, "template1"], s_noEnvironment, timeout, cancel)
-                .ConfigureAwait(false);
+                "postgres", ["--single", "-F", "-D", settings.Data, .. Config, "template1"], s_noEnvironment, timeout, cancel);
 
     private string[] Config => settings.ConfigFile is { } file ? ["-c", $"config_file={file}"] : [];
 
@@ -160,7 +159,7 @@ internal sealed class ServerPrograms(PostgresSettings settings, ServerAccount ac
         TimeSpan timeout, CancellationToken cancel)
     {
         var end = await account.Run(
-            Path.Combine(folder.Programs, program), arguments, environment, timeout, cancel).ConfigureAwait(false);
+            Path.Combine(folder.Programs, program), arguments, environment, timeout, cancel);
         var said = end.Errors.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
             .FirstOrDefault(line => line.Contains("error", StringComparison.OrdinalIgnoreCase)
                 || line.Contains("fatal", StringComparison.OrdinalIgnoreCase))

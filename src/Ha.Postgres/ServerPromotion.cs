@@ -53,10 +53,10 @@ internal sealed class ServerPromotion : ICandidate
     // node that finds no slot waits before retrying, which would delay client commits.
     async Task<bool> ICandidate.LetGo(CancellationToken cancel)
     {
-        var isFree = await _scene.LetGo(cancel).ConfigureAwait(false);
+        var isFree = await _scene.LetGo(cancel);
         if (isFree)
         {
-            await MakeSlots(cancel).ConfigureAwait(false);
+            await MakeSlots(cancel);
         }
 
         return isFree;
@@ -68,7 +68,7 @@ internal sealed class ServerPromotion : ICandidate
     {
         var facts = _scene.Facts;
         _parts.Begin();
-        var (allowed, error) = await _talk.Allowed(cancel).ConfigureAwait(false);
+        var (allowed, error) = await _talk.Allowed(cancel);
         if (allowed is not { } own)
         {
             return (null, error);
@@ -87,8 +87,8 @@ internal sealed class ServerPromotion : ICandidate
             Obey(list);
         }
 
-        var listed = await Listed(list, limit, cancel).ConfigureAwait(false);
-        error = await committing.ConfigureAwait(false);
+        var listed = await Listed(list, limit, cancel);
+        error = await committing;
         if (error.Length > 0 || listed.Length > 0)
         {
             return (null, error.Length > 0 ? $"the promotion could not be committed: {error}" : listed);
@@ -98,8 +98,8 @@ internal sealed class ServerPromotion : ICandidate
         // a standby with a higher score.
         _parts.Committed();
         var scoring = facts.Score(PromotionScoreMachine.Primary, cancel);
-        error = await Promote(limit, cancel).ConfigureAwait(false);
-        await scoring.ConfigureAwait(false);
+        error = await Promote(limit, cancel);
+        await scoring;
         if (error.Length > 0)
         {
             return (null, error);
@@ -142,12 +142,12 @@ internal sealed class ServerPromotion : ICandidate
         var began = _scene.Time.GetTimestamp();
         while (_scene.Time.GetElapsedTime(began) < s_fetchTimeout)
         {
-            if (await _scene.Report(cancel).ConfigureAwait(false) is { } own && own.Position >= after.Position)
+            if (await _scene.Report(cancel) is { } own && own.Position >= after.Position)
             {
                 return "";
             }
 
-            await Task.Delay(s_pollInterval, _scene.Time, cancel).ConfigureAwait(false);
+            await Task.Delay(s_pollInterval, _scene.Time, cancel);
         }
 
         return $"{after.Node} has more of the log ({after.Position}), and does not give it";
@@ -159,10 +159,10 @@ internal sealed class ServerPromotion : ICandidate
         var text = PrimaryCare.SlotsText(cluster.Nodes.Where(node => node != cluster.Self).ToValueList());
         try
         {
-            if (await _scene.Session(cancel).ConfigureAwait(false) is { } session)
+            if (await _scene.Session(cancel) is { } session)
             {
                 _scene.HasSlots = true;
-                await session.Do(text, s_patience, cancel).ConfigureAwait(false);
+                await session.Do(text, s_patience, cancel);
             }
         }
         catch (Exception e) when (ServerScene.IsExpected(e))
@@ -174,24 +174,24 @@ internal sealed class ServerPromotion : ICandidate
     // Waits until the new synchronous_standby_names is in effect, which must happen before the first client can write.
     private async Task<string> Listed(SyncList list, TimeSpan limit, CancellationToken cancel)
     {
-        if (await _scene.Session(cancel).ConfigureAwait(false) is not { } session)
+        if (await _scene.Session(cancel) is not { } session)
         {
             return _scene.Refusal;
         }
 
         try
         {
-            await MakeSlots(cancel).ConfigureAwait(false);
+            await MakeSlots(cancel);
             var text = list.Text.Replace("'", "''", StringComparison.Ordinal);
             var began = _scene.Time.GetTimestamp();
-            while (!await session.Is($"select current_setting('synchronous_standby_names') = '{text}'", cancel).ConfigureAwait(false))
+            while (!await session.Is($"select current_setting('synchronous_standby_names') = '{text}'", cancel))
             {
                 if (_scene.Time.GetElapsedTime(began) > limit / 4)
                 {
                     return "the server does not take up its list of synchronous standbys";
                 }
 
-                await Task.Delay(s_pollInterval, _scene.Time, cancel).ConfigureAwait(false);
+                await Task.Delay(s_pollInterval, _scene.Time, cancel);
             }
 
             return "";
@@ -204,21 +204,21 @@ internal sealed class ServerPromotion : ICandidate
 
     private async Task<string> Promote(TimeSpan limit, CancellationToken cancel)
     {
-        if (await _scene.Session(cancel).ConfigureAwait(false) is not { } session)
+        if (await _scene.Session(cancel) is not { } session)
         {
             return _scene.Refusal;
         }
 
         try
         {
-            if (await session.Is("select pg_is_in_recovery()", cancel).ConfigureAwait(false))
+            if (await session.Is("select pg_is_in_recovery()", cancel))
             {
-                await session.Do("select pg_promote(false)", limit, cancel).ConfigureAwait(false);
+                await session.Do("select pg_promote(false)", limit, cancel);
             }
 
             var began = _scene.Time.GetTimestamp();
             var poke = s_pokeDelay;
-            while (await session.Is("select pg_is_in_recovery()", cancel).ConfigureAwait(false))
+            while (await session.Is("select pg_is_in_recovery()", cancel))
             {
                 var waited = _scene.Time.GetElapsedTime(began);
                 if (waited > limit)
@@ -232,7 +232,7 @@ internal sealed class ServerPromotion : ICandidate
                     poke = waited * 2;
                 }
 
-                await Task.Delay(s_pollInterval, _scene.Time, cancel).ConfigureAwait(false);
+                await Task.Delay(s_pollInterval, _scene.Time, cancel);
             }
 
             return "";

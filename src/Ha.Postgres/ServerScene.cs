@@ -77,10 +77,10 @@ internal sealed class ServerScene : IDisposable
             return open;
         }
 
-        await _opening.WaitAsync(cancel).ConfigureAwait(false);
+        await _opening.WaitAsync(cancel);
         try
         {
-            return _session ??= await ServerSession.Open(Settings, Account, "ha:postgresql").ConfigureAwait(false);
+            return _session ??= await ServerSession.Open(Settings, Account, "ha:postgresql");
         }
         catch (Exception e) when (IsExpected(e))
         {
@@ -96,14 +96,14 @@ internal sealed class ServerScene : IDisposable
     /// <summary>Queries the server's status. Returns null if the query fails.</summary>
     public async Task<ServerLook?> Look(CancellationToken cancel)
     {
-        if (await Session(cancel).ConfigureAwait(false) is not { } session)
+        if (await Session(cancel) is not { } session)
         {
             return null;
         }
 
         try
         {
-            Last = await session.Look(cancel).ConfigureAwait(false);
+            Last = await session.Look(cancel);
             _lookedAt = Time.GetTimestamp();
             return Last;
         }
@@ -120,9 +120,9 @@ internal sealed class ServerScene : IDisposable
     {
         try
         {
-            return await Session(CancellationToken.None).ConfigureAwait(false) is { } session
+            return await Session(CancellationToken.None) is { } session
                 ? await session.Number(
-                    "select pg_snapshot_xmax(pg_current_snapshot())::text::bigint", CancellationToken.None).ConfigureAwait(false)
+                    "select pg_snapshot_xmax(pg_current_snapshot())::text::bigint", CancellationToken.None)
                 : null;
         }
         catch (Exception e) when (IsExpected(e))
@@ -191,7 +191,7 @@ internal sealed class ServerScene : IDisposable
         var self = Facts.Cluster.Self;
         if (Process.IsAlive())
         {
-            return await Look(cancel).ConfigureAwait(false) is { } look
+            return await Look(cancel) is { } look
                 ? new DataReport(self, look.SystemId, new WalPosition(Folder.LatestTimeline(), look.Lsn),
                     !look.IsPrimary)
                 : null;
@@ -222,7 +222,7 @@ internal sealed class ServerScene : IDisposable
     /// <returns>False if the standby may still be receiving.</returns>
     public async Task<bool> LetGo(CancellationToken cancel)
     {
-        if (!Process.IsAlive() || await Session(cancel).ConfigureAwait(false) is not { } session)
+        if (!Process.IsAlive() || await Session(cancel) is not { } session)
         {
             return !Process.IsAlive();
         }
@@ -236,14 +236,14 @@ internal sealed class ServerScene : IDisposable
             // WAL receiver that has exited.
             while (!await session.Is(
                 "select not pg_is_in_recovery() or (current_setting('primary_conninfo') = '' and not exists "
-                + "(select from pg_stat_get_wal_receiver() where pid is not null))", cancel).ConfigureAwait(false))
+                + "(select from pg_stat_get_wal_receiver() where pid is not null))", cancel))
             {
                 if (Time.GetElapsedTime(began) > TimeSpan.FromSeconds(3))
                 {
                     return false;
                 }
 
-                await Task.Delay(TimeSpan.FromMilliseconds(2), Time, cancel).ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromMilliseconds(2), Time, cancel);
             }
 
             return true;
@@ -271,22 +271,22 @@ internal sealed class ServerScene : IDisposable
         {
             // Wait for a server that is still being launched. Otherwise it would come up after the cluster has recorded
             // it as stopped.
-            await Task.Delay(TimeSpan.FromMilliseconds(2), Time).ConfigureAwait(false);
+            await Task.Delay(TimeSpan.FromMilliseconds(2), Time);
         }
 
         if (Process.Find())
         {
             Process.Signal(interrupt);
-            if (!await Gone(limit - killTime).ConfigureAwait(false))
+            if (!await Gone(limit - killTime))
             {
                 Log($"the server did not end in {(limit - killTime).TotalSeconds:0} s: it is killed, and must recover");
                 Process.Signal(quit);
-                await Gone(killTime / 10).ConfigureAwait(false);
+                await Gone(killTime / 10);
             }
         }
 
         var left = limit - Time.GetElapsedTime(began);
-        var isGone = await Process.KillAll(Time, left > killTime / 2 ? left : killTime / 2).ConfigureAwait(false);
+        var isGone = await Process.KillAll(Time, left > killTime / 2 ? left : killTime / 2);
         Forget();
         return isGone;
     }
@@ -340,7 +340,7 @@ internal sealed class ServerScene : IDisposable
                 drain = (progress, Time.GetTimestamp());
             }
 
-            await Task.Delay(TimeSpan.FromMilliseconds(2), Time).ConfigureAwait(false);
+            await Task.Delay(TimeSpan.FromMilliseconds(2), Time);
         }
 
         return true;

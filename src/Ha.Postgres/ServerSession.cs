@@ -56,10 +56,10 @@ internal sealed class ServerSession : IDisposable
     /// <summary>Queries the server's status.</summary>
     public async Task<ServerLook> Look(CancellationToken cancel)
     {
-        using var turn = await Turn(cancel).ConfigureAwait(false);
+        using var turn = await Turn(cancel);
         await using var command = new NpgsqlCommand(LookText, _connection);
-        await using var reader = await command.ExecuteReaderAsync(CancellationToken.None).ConfigureAwait(false);
-        await reader.ReadAsync(CancellationToken.None).ConfigureAwait(false);
+        await using var reader = await command.ExecuteReaderAsync(CancellationToken.None);
+        await reader.ReadAsync(CancellationToken.None);
         var standbys = reader.GetString(5).Split(' ', StringSplitOptions.RemoveEmptyEntries)
             .Select(text => text.Split('='))
             .Select(parts => (parts[0], parts[1], LsnOf(parts[2])))
@@ -73,25 +73,25 @@ internal sealed class ServerSession : IDisposable
     /// <summary>Runs a query that returns a single boolean.</summary>
     public async Task<bool> Is(string text, CancellationToken cancel)
     {
-        using var turn = await Turn(cancel).ConfigureAwait(false);
+        using var turn = await Turn(cancel);
         await using var command = new NpgsqlCommand(text, _connection);
-        return await command.ExecuteScalarAsync(CancellationToken.None).ConfigureAwait(false) is true;
+        return await command.ExecuteScalarAsync(CancellationToken.None) is true;
     }
 
     /// <summary>Runs a query that returns a single string. Returns empty for NULL.</summary>
     public async Task<string> Text(string text, CancellationToken cancel)
     {
-        using var turn = await Turn(cancel).ConfigureAwait(false);
+        using var turn = await Turn(cancel);
         await using var command = new NpgsqlCommand(text, _connection);
-        return await command.ExecuteScalarAsync(CancellationToken.None).ConfigureAwait(false) as string ?? "";
+        return await command.ExecuteScalarAsync(CancellationToken.None) as string ?? "";
     }
 
     /// <summary>Runs a query that returns a single bigint. Returns 0 for NULL.</summary>
     public async Task<long> Number(string text, CancellationToken cancel)
     {
-        using var turn = await Turn(cancel).ConfigureAwait(false);
+        using var turn = await Turn(cancel);
         await using var command = new NpgsqlCommand(text, _connection);
-        return await command.ExecuteScalarAsync(CancellationToken.None).ConfigureAwait(false) is long number
+        return await command.ExecuteScalarAsync(CancellationToken.None) is long number
             ? number : 0;
     }
 
@@ -99,10 +99,10 @@ internal sealed class ServerSession : IDisposable
     /// <param name="cancel">Cancels only the wait for the connection to become free.</param>
     public async Task Do(string text, TimeSpan timeout, CancellationToken cancel)
     {
-        using var turn = await Turn(cancel).ConfigureAwait(false);
+        using var turn = await Turn(cancel);
         await using var command = new NpgsqlCommand(text,
             _connection) { CommandTimeout = (int)Math.Ceiling(timeout.TotalSeconds) };
-        await command.ExecuteNonQueryAsync(CancellationToken.None).ConfigureAwait(false);
+        await command.ExecuteNonQueryAsync(CancellationToken.None);
     }
 
     /// <inheritdoc/>
@@ -113,7 +113,7 @@ internal sealed class ServerSession : IDisposable
 
     private async Task<IDisposable> Turn(CancellationToken cancel)
     {
-        await _turn.WaitAsync(cancel).ConfigureAwait(false);
+        await _turn.WaitAsync(cancel);
         return new End(_turn);
     }
 

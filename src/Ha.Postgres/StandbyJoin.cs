@@ -83,7 +83,7 @@ internal sealed class StandbyJoin(ServerScene scene)
         {
             // Check first that the primary accepts replication connections, so that the rewind or clone does not fail
             // halfway.
-            var answer = await ReplicationProbe.Ask(scene.Settings, address, from: null, cancel).ConfigureAwait(false);
+            var answer = await ReplicationProbe.Ask(scene.Settings, address, from: null, cancel);
             if (TroubleOf(known.Primary, answer) is { Length: > 0 } trouble)
             {
                 (_trouble, _failedAt) = (trouble, scene.Time.GetTimestamp());
@@ -93,9 +93,9 @@ internal sealed class StandbyJoin(ServerScene scene)
 
         _trouble = step switch
         {
-            JoinStep.Start => await Start(cancel).ConfigureAwait(false),
-            JoinStep.Rewind => await Rewind(address, cancel).ConfigureAwait(false),
-            JoinStep.Clone => await Clone(address, cancel).ConfigureAwait(false),
+            JoinStep.Start => await Start(cancel),
+            JoinStep.Rewind => await Rewind(address, cancel),
+            JoinStep.Clone => await Clone(address, cancel),
             JoinStep.Wait => "waits for a primary",
             JoinStep.WaitForCheckpoint => "waits for the primary's first checkpoint",
             _ => $"its data has another system identifier than the cluster's; empty {scene.Settings.Data} to have it cloned",
@@ -116,15 +116,14 @@ internal sealed class StandbyJoin(ServerScene scene)
             return false;
         }
 
-        if (scene.HasSlots && await scene.Session(cancel).ConfigureAwait(false) is { } session)
+        if (scene.HasSlots && await scene.Session(cancel) is { } session)
         {
             // Drop the slots left from when this server was a primary or a promotion candidate. They would retain WAL
             // forever.
             const string own = $"from pg_replication_slots where {ServerConfiguration.OwnSlots}";
             await session.Do(
-                $"select pg_drop_replication_slot(slot_name) {own} and not active", TimeSpan.FromSeconds(5), cancel)
-                .ConfigureAwait(false);
-            scene.HasSlots = await session.Is($"select exists (select {own})", cancel).ConfigureAwait(false);
+                $"select pg_drop_replication_slot(slot_name) {own} and not active", TimeSpan.FromSeconds(5), cancel);
+            scene.HasSlots = await session.Is($"select exists (select {own})", cancel);
         }
 
         Point();
@@ -149,8 +148,8 @@ internal sealed class StandbyJoin(ServerScene scene)
         // Do not rewind or clone on a full disk. The standby is merely out of space for WAL, and either would need even
         // more.
         if (scene.Time.GetElapsedTime(_streamedAt) < s_asideAfter || scene.Folder.Space().Length > 0
-            || await IsReplaying(cancel).ConfigureAwait(false)
-            || await Refusal(record.Primary, look, cancel).ConfigureAwait(false) is not { } refusal)
+            || await IsReplaying(cancel)
+            || await Refusal(record.Primary, look, cancel) is not { } refusal)
         {
             return false;
         }
@@ -164,17 +163,17 @@ internal sealed class StandbyJoin(ServerScene scene)
             return false;
         }
 
-        await scene.End(TimeSpan.FromSeconds(30)).ConfigureAwait(false);
+        await scene.End(TimeSpan.FromSeconds(30));
         return true;
     }
 
     // A standby first replays its local and archived WAL, which may be slow or deliberately delayed, and only then
     // connects to the primary. The startup process's wait event shows when it has run out of WAL.
     private async Task<bool> IsReplaying(CancellationToken cancel) =>
-        await scene.Session(cancel).ConfigureAwait(false) is not { } session
+        await scene.Session(cancel) is not { } session
         || !await session.Is(
             "select exists (select from pg_stat_activity where backend_type = 'startup' "
-            + "and wait_event in ('RecoveryRetrieveRetryInterval', 'RecoveryWalStream'))", cancel).ConfigureAwait(false);
+            + "and wait_event in ('RecoveryRetrieveRetryInterval', 'RecoveryWalStream'))", cancel);
 
     // Returns the primary's error if it cannot stream from this standby's position; null if it can or has not responded
     // yet. The probe runs in the background so that an unresponsive primary does not delay a promotion.
@@ -195,7 +194,7 @@ internal sealed class StandbyJoin(ServerScene scene)
             return null;
         }
 
-        var answer = await probe.ConfigureAwait(false);
+        var answer = await probe;
         if (answer is not ReplicationAnswer.NoLog)
         {
             (_trouble, _streamedAt) = (TroubleOf(primary, answer), scene.Time.GetTimestamp());
@@ -262,11 +261,11 @@ internal sealed class StandbyJoin(ServerScene scene)
         try
         {
             while (isWanted() && scene.Time.GetElapsedTime(began) < s_wakeFor
-                && await scene.Session(CancellationToken.None).ConfigureAwait(false) is { } session)
+                && await scene.Session(CancellationToken.None) is { } session)
             {
                 var timeline = await session.Number(
                     "select coalesce((select received_tli from pg_stat_wal_receiver where status = 'streaming'), 0)::bigint",
-                    CancellationToken.None).ConfigureAwait(false);
+                    CancellationToken.None);
                 if (timeline > after)
                 {
                     return;
@@ -279,7 +278,7 @@ internal sealed class StandbyJoin(ServerScene scene)
 
                 // Back off over time, because each failed connection attempt adds a line to the server log.
                 var pause = s_wakeInterval + (scene.Time.GetElapsedTime(began) / 20);
-                await Task.Delay(pause, scene.Time).ConfigureAwait(false);
+                await Task.Delay(pause, scene.Time);
             }
         }
         catch (Exception e) when (ServerScene.IsExpected(e))
@@ -294,7 +293,7 @@ internal sealed class StandbyJoin(ServerScene scene)
         scene.Folder.MarkStandby();
         _pointed = scene.Facts.Record?.Primary;
         Point();
-        var error = await scene.Programs.Start(cancel).ConfigureAwait(false);
+        var error = await scene.Programs.Start(cancel);
         scene.Forget();
         _streamedAt = scene.Time.GetTimestamp();
         _startedAt = error.Length == 0 ? _streamedAt : 0;
@@ -311,7 +310,7 @@ internal sealed class StandbyJoin(ServerScene scene)
         scene.Process.RemoveStaleLocks(scene.Settings.SocketFolder, scene.Settings.Port);
         scene.Log($"rewinds its data to where {scene.Facts.Record!.Primary} is");
         _rewinds++;
-        var error = await scene.Programs.Rewind(address, s_jobTimeout, cancel).ConfigureAwait(false);
+        var error = await scene.Programs.Rewind(address, s_jobTimeout, cancel);
         _rewindFailed = error.Length > 0;
         if (_rewindFailed)
         {
@@ -321,7 +320,7 @@ internal sealed class StandbyJoin(ServerScene scene)
 
         _isAside = false;
         scene.Folder.MarkStandby();
-        return await Start(cancel).ConfigureAwait(false);
+        return await Start(cancel);
     }
 
     private async Task<string> Clone(string address, CancellationToken cancel)
@@ -332,13 +331,13 @@ internal sealed class StandbyJoin(ServerScene scene)
         }
 
         scene.Log($"takes a fresh copy of {scene.Facts.Record!.Primary}");
-        var tablespaces = (await ReplicationProbe.Tablespaces(scene.Settings, address, cancel).ConfigureAwait(false))
+        var tablespaces = (await ReplicationProbe.Tablespaces(scene.Settings, address, cancel))
             .Union(scene.Folder.Tablespaces, StringComparer.Ordinal).ToList();
         var taken = tablespaces.Select(path => (Path: path, User: scene.Process.UserOf(path)))
             .FirstOrDefault(one => one.User is not null);
         var error = taken.User is { } other
             ? $"{taken.Path} is a tablespace of the primary, and here one of another server (process {other}): give that another folder"
-            : await scene.Programs.Clone(address, tablespaces, s_jobTimeout, cancel).ConfigureAwait(false);
+            : await scene.Programs.Clone(address, tablespaces, s_jobTimeout, cancel);
         if (error.Length > 0)
         {
             scene.Log(error);
@@ -346,6 +345,6 @@ internal sealed class StandbyJoin(ServerScene scene)
         }
 
         (_isAside, _rewindFailed) = (false, false);
-        return await Start(cancel).ConfigureAwait(false);
+        return await Start(cancel);
     }
 }

@@ -32,11 +32,11 @@ internal sealed class RedisCare(RedisScene scene)
             return "";
         }
 
-        await facts.SayPrimary(record.Reached.Lsn, isReady: true, cancel).ConfigureAwait(false);
-        await facts.Say(RedisFollower.Wish, null, cancel).ConfigureAwait(false);
+        await facts.SayPrimary(record.Reached.Lsn, isReady: true, cancel);
+        await facts.Say(RedisFollower.Wish, null, cancel);
         if (!_isArranged)
         {
-            await Arrange(record, cancel).ConfigureAwait(false);
+            await Arrange(record, cancel);
         }
 
         var addresses = facts.Cluster.Nodes.Where(node => node != facts.Cluster.Self)
@@ -44,7 +44,7 @@ internal sealed class RedisCare(RedisScene scene)
         var strangers = look.Replicas.Select(one => one.Address).Where(one => !addresses.ContainsValue(one)).ToList();
         var notes = (string[])
         [
-            await Voters(look, record, addresses, cancel).ConfigureAwait(false),
+            await Voters(look, record, addresses, cancel),
             look.IsStuck ? "the server cannot write to its disk, and refuses writes: make room" : "",
             strangers.Count > 0 ? $"{string.Join(", ", strangers)} follows too, and is no node: WAIT counts it, and nobody will ask it" : "",
         ];
@@ -62,7 +62,7 @@ internal sealed class RedisCare(RedisScene scene)
             commands.AddRange(record.Voters.Contains(node) ? [scene.LetIn(node)] : RedisScene.ShutOut(node));
         }
 
-        _isArranged = (await scene.Do(cancel, commands).ConfigureAwait(false)).Length == 0;
+        _isArranged = (await scene.Do(cancel, commands)).Length == 0;
     }
 
     private async Task<string> Voters(
@@ -72,7 +72,7 @@ internal sealed class RedisCare(RedisScene scene)
         switch (RedisVoterMachine.Next(self, record, Seen(look, record, addresses)))
         {
             case VoterStep.Commit commit:
-                var error = await scene.Facts.Write(record, commit.Record, cancel).ConfigureAwait(false);
+                var error = await scene.Facts.Write(record, commit.Record, cancel);
                 if (error.Length > 0)
                 {
                     return $"the voters could not be committed: {error}";
@@ -81,19 +81,19 @@ internal sealed class RedisCare(RedisScene scene)
                 var others = commit.Record.Voters.Where(node => node != self).ToList();
                 scene.Log($"what clients wait for is on one of {string.Join(", ", others)}, too");
                 var next = others.Except(record.Voters, StringComparer.Ordinal).ToList();
-                return next.Count == 0 ? "" : await LetIn(next, cancel).ConfigureAwait(false);
+                return next.Count == 0 ? "" : await LetIn(next, cancel);
             case VoterStep.Shut shut:
                 scene.Log($"{string.Join(", ", shut.Nodes)} is gone: it is not counted any more once another has all that it had");
                 var commands = shut.Nodes.SelectMany(RedisScene.ShutOut).ToList();
-                if ((await scene.Do(cancel, commands).ConfigureAwait(false)).Length == 0
-                    && await scene.Look(cancel).ConfigureAwait(false) is { } now)
+                if ((await scene.Do(cancel, commands)).Length == 0
+                    && await scene.Look(cancel) is { } now)
                 {
                     shut.Nodes.ToList().ForEach(node => _shut[node] = now.Offset);
                 }
 
                 return "";
             case VoterStep.Open open:
-                return await LetIn(open.Nodes, cancel).ConfigureAwait(false);
+                return await LetIn(open.Nodes, cancel);
             case VoterStep.Rest { HasCopy: false }:
                 return scene.Settings.GoesOnAlone ? "NO REPLICA: writes have no copy" : "NO REPLICA: writes are refused (NOREPLICAS)";
             default:
@@ -109,7 +109,7 @@ internal sealed class RedisCare(RedisScene scene)
             _seen[node] = scene.Time.GetTimestamp();
         }
 
-        return await scene.Do(cancel, [.. nodes.Select(scene.LetIn)]).ConfigureAwait(false);
+        return await scene.Do(cancel, [.. nodes.Select(scene.LetIn)]);
     }
 
     private ValueList<FollowerSeen> Seen(RedisLook look, SyncRecord record, Dictionary<string, string> addresses)

@@ -20,8 +20,7 @@ internal sealed class RedisDemotion(RedisScene scene)
         using var patience = new CancellationTokenSource(s_tellTimeout, scene.Time);
         try
         {
-            await Task.WhenAll(scene.Facts.Score(score, patience.Token), scene.Facts.SayNoPrimary(patience.Token))
-                .ConfigureAwait(false);
+            await Task.WhenAll(scene.Facts.Score(score, patience.Token), scene.Facts.SayNoPrimary(patience.Token));
         }
         catch (OperationCanceledException)
         {
@@ -39,21 +38,21 @@ internal sealed class RedisDemotion(RedisScene scene)
         var score = scene.Facts.ScoreOf(scene.Facts.Cluster.Self) == PromotionScoreMachine.Unfit
             ? PromotionScoreMachine.Unfit : (int?)null;
         var telling = TellNoPrimary(score);
-        var isDone = scene.Process.Find() && await HandOver().ConfigureAwait(false);
-        await telling.ConfigureAwait(false);
+        var isDone = scene.Process.Find() && await HandOver();
+        await telling;
         if (!isDone)
         {
-            return await scene.End(isClean: false, limit / 2).ConfigureAwait(false);
+            return await scene.End(isClean: false, limit / 2);
         }
 
         using var patience = new CancellationTokenSource(s_tellTimeout, scene.Time);
         try
         {
             if (scene.Facts.Record is { } record && record.Primary == scene.Facts.Cluster.Self
-                && await scene.Report(patience.Token).ConfigureAwait(false) is { IsAtRest: true } own
+                && await scene.Report(patience.Token) is { IsAtRest: true } own
                 && own.SystemId == record.SystemId)
             {
-                await scene.Facts.AnswerAtEnd(record, own, patience.Token).ConfigureAwait(false);
+                await scene.Facts.AnswerAtEnd(record, own, patience.Token);
             }
         }
         catch (OperationCanceledException)
@@ -71,20 +70,20 @@ internal sealed class RedisDemotion(RedisScene scene)
         using var patience = new CancellationTokenSource(s_tellTimeout, scene.Time);
         try
         {
-            await scene.Facts.Say(RedisFollower.Wish, null, patience.Token).ConfigureAwait(false);
+            await scene.Facts.Say(RedisFollower.Wish, null, patience.Token);
         }
         catch (OperationCanceledException)
         {
             // Timed out. The join request cannot be granted while the cluster is unavailable, so it is harmless.
         }
 
-        var look = scene.Process.Find() ? await scene.Look(CancellationToken.None).ConfigureAwait(false) : null;
-        if (look is { IsPrimary: true } && !await Demote(limit / 4).ConfigureAwait(false))
+        var look = scene.Process.Find() ? await scene.Look(CancellationToken.None) : null;
+        if (look is { IsPrimary: true } && !await Demote(limit / 4))
         {
             return false;
         }
 
-        return await scene.End(isClean: look is { IsLoading: false }, limit / 2).ConfigureAwait(false);
+        return await scene.End(isClean: look is { IsLoading: false }, limit / 2);
     }
 
     private async Task<bool> HandOver()
@@ -92,20 +91,19 @@ internal sealed class RedisDemotion(RedisScene scene)
         // Pause writes, so that clients block during the handover instead of failing. Old servers lack CLIENT PAUSE
         // WRITE, so they reject writes instead.
         var pause = ((int)(s_drainTimeout * 2).TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
-        if ((await scene.Do(CancellationToken.None, ["client", "pause", pause, "write"]).ConfigureAwait(false)).Length > 0
-            && (await scene.Do(CancellationToken.None, RedisScene.Closed).ConfigureAwait(false)).Length > 0)
+        if ((await scene.Do(CancellationToken.None, ["client", "pause", pause, "write"])).Length > 0
+            && (await scene.Do(CancellationToken.None, RedisScene.Closed)).Length > 0)
         {
             return false;
         }
 
-        if (await scene.Look(CancellationToken.None).ConfigureAwait(false) is { } look)
+        if (await scene.Look(CancellationToken.None) is { } look)
         {
-            await Task.WhenAll(look.Replicas.Where(one => one.IsOnline).Select(one => Drain(one.Address, look.Offset)))
-                .ConfigureAwait(false);
+            await Task.WhenAll(look.Replicas.Where(one => one.IsOnline).Select(one => Drain(one.Address, look.Offset)));
         }
 
-        var error = await scene.Do(CancellationToken.None, RedisScene.Closed, RedisScene.Alone).ConfigureAwait(false);
-        _ = await scene.Do(CancellationToken.None, ["client", "unpause"]).ConfigureAwait(false);
+        var error = await scene.Do(CancellationToken.None, RedisScene.Closed, RedisScene.Alone);
+        _ = await scene.Do(CancellationToken.None, ["client", "unpause"]);
         return error.Length == 0;
     }
 
@@ -117,12 +115,11 @@ internal sealed class RedisDemotion(RedisScene scene)
         {
             using var replica = await RedisSession.Open(
                 address, scene.Settings.Port, scene.Settings.Password, s_drainTimeout, scene.Time,
-                CancellationToken.None)
-                .ConfigureAwait(false);
-            while (await replica.Ask(s_drainTimeout, CancellationToken.None, "info").ConfigureAwait(false) is RespReply.Text text
+                CancellationToken.None);
+            while (await replica.Ask(s_drainTimeout, CancellationToken.None, "info") is RespReply.Text text
                 && RedisLook.Parse(text.Value)?.Offset < offset && scene.Time.GetElapsedTime(began) < s_drainTimeout)
             {
-                await Task.Delay(s_pollInterval, scene.Time).ConfigureAwait(false);
+                await Task.Delay(s_pollInterval, scene.Time);
             }
         }
         catch (Exception e) when (RedisScene.IsExpected(e))

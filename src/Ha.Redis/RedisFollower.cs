@@ -49,7 +49,7 @@ internal sealed class RedisFollower(RedisScene scene)
         if (look.IsPrimary)
         {
             scene.Log("the server accepts writes, and nobody promoted it: it follows nobody now");
-            await scene.Do(cancel, RedisScene.Closed, RedisScene.Alone).ConfigureAwait(false);
+            await scene.Do(cancel, RedisScene.Closed, RedisScene.Alone);
             return;
         }
 
@@ -61,7 +61,7 @@ internal sealed class RedisFollower(RedisScene scene)
 
         var isVoter = record.Voters.Contains(cluster.Self);
         var isNamed = isVoter || record.Primary == cluster.Self;
-        await facts.Say(Wish, isNamed ? null : look.RunId, cancel).ConfigureAwait(false);
+        await facts.Say(Wish, isNamed ? null : look.RunId, cancel);
         scene.HasForgotten = scene.HasForgotten && isNamed;
         if (!isVoter || record.Primary == cluster.Self || facts.PrimaryAt(record.Primary) is null)
         {
@@ -71,7 +71,7 @@ internal sealed class RedisFollower(RedisScene scene)
             return;
         }
 
-        await Follow(look, record, cancel).ConfigureAwait(false);
+        await Follow(look, record, cancel);
     }
 
     private async Task Follow(RedisLook look, SyncRecord record, CancellationToken cancel)
@@ -97,10 +97,10 @@ internal sealed class RedisFollower(RedisScene scene)
         {
             // REPLICAOF with an unchanged address does nothing, so detach first to force a reconnect.
             _patience = _patience * 2 < s_longestPatience ? _patience * 2 : s_longestPatience;
-            await scene.Do(cancel, RedisScene.Alone).ConfigureAwait(false);
+            await scene.Do(cancel, RedisScene.Alone);
         }
 
-        if (await scene.Follow(address, cancel).ConfigureAwait(false) is { Length: > 0 } error)
+        if (await scene.Follow(address, cancel) is { Length: > 0 } error)
         {
             Trouble = error;
         }

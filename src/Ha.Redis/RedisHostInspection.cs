@@ -66,7 +66,7 @@ public static class RedisHostInspection
             findings.Add(new HostFinding(WrongSetting, SafeText.Of(e.Message), "set config"));
         }
 
-        var answers = await Task.WhenAll(nodes.Select(node => Ask(settings, node, cancel))).ConfigureAwait(false);
+        var answers = await Task.WhenAll(nodes.Select(node => Ask(settings, node, cancel)));
         return [.. findings, .. answers.OfType<HostFinding>()];
     }
 
@@ -125,9 +125,8 @@ public static class RedisHostInspection
         try
         {
             using var session = await RedisSession.Open(
-                node.Address, settings.Port, settings.Password, RedisScene.Quick, TimeProvider.System, cancel)
-                .ConfigureAwait(false);
-            return await session.Ask(RedisScene.Quick, cancel, "ping").ConfigureAwait(false) is RespReply.Refusal refusal
+                node.Address, settings.Port, settings.Password, RedisScene.Quick, TimeProvider.System, cancel);
+            return await session.Ask(RedisScene.Quick, cancel, "ping") is RespReply.Refusal refusal
                 ? new HostFinding(OtherPassword, $"the server of {node.Node} does not let us in: {SafeText.Of(refusal.Reason)}", "give all the same password")
                 : null;
         }

@@ -59,15 +59,15 @@ internal sealed class RedisInstance : IDatabaseInstance
             return (NotInstalled, missing);
         }
 
-        using var turn = await _turns.Take(cancel).ConfigureAwait(false);
-        if (!_scene.Process.Find() && await Begin(limit, cancel).ConfigureAwait(false) is { Length: > 0 } error)
+        using var turn = await _turns.Take(cancel);
+        if (!_scene.Process.Find() && await Begin(limit, cancel) is { Length: > 0 } error)
         {
             return (Failed, error);
         }
 
         _follower.Begin();
         _wanted = ServerRole.Standby;
-        await Round(cancel).ConfigureAwait(false);
+        await Round(cancel);
         return (Ok, "");
     }
 
@@ -86,13 +86,13 @@ internal sealed class RedisInstance : IDatabaseInstance
 
             _isUnreadable = false;
             _scene.Forget();
-            if (await _scene.Start(cancel).ConfigureAwait(false) is { Length: > 0 } error)
+            if (await _scene.Start(cancel) is { Length: > 0 } error)
             {
                 return error;
             }
 
             var startedAt = _scene.Time.GetTimestamp();
-            while (await _scene.Look(cancel).ConfigureAwait(false) is null)
+            while (await _scene.Look(cancel) is null)
             {
                 if (_scene.Time.GetElapsedTime(began) > limit / 2)
                 {
@@ -104,7 +104,7 @@ internal sealed class RedisInstance : IDatabaseInstance
                     break;
                 }
 
-                await Task.Delay(s_readyInterval, _scene.Time, cancel).ConfigureAwait(false);
+                await Task.Delay(s_readyInterval, _scene.Time, cancel);
             }
 
             if (_scene.Last is not null)
@@ -122,9 +122,9 @@ internal sealed class RedisInstance : IDatabaseInstance
     /// <summary>Stops the server.</summary>
     public async Task<(int Code, string Reason)> Stop(TimeSpan limit)
     {
-        using var turn = await _turns.Interrupt().ConfigureAwait(false);
+        using var turn = await _turns.Interrupt();
         _wanted = ServerRole.Stopped;
-        return await _demotion.Stop(limit).ConfigureAwait(false) ? (Ok, "")
+        return await _demotion.Stop(limit) ? (Ok, "")
             : (Failed, "a process of the server cannot be ended");
     }
 
@@ -136,17 +136,17 @@ internal sealed class RedisInstance : IDatabaseInstance
             return (Ok, "");
         }
 
-        using var turn = await _turns.Interrupt().ConfigureAwait(false);
+        using var turn = await _turns.Interrupt();
         _follower.Begin();
         _wanted = ServerRole.Standby;
-        return await _demotion.Demote(limit).ConfigureAwait(false) ? (Ok, "")
+        return await _demotion.Demote(limit) ? (Ok, "")
             : (Failed, "a process of the server cannot be ended");
     }
 
     /// <summary>Promotes the server to primary.</summary>
     public async Task<(int Code, string Reason)> Promote(TimeSpan limit, CancellationToken cancel)
     {
-        using var turn = await _turns.Take(cancel).ConfigureAwait(false);
+        using var turn = await _turns.Take(cancel);
         if (_scene.Last is { IsPrimary: true } && _wanted == ServerRole.Primary && _scene.Process.IsAlive())
         {
             return (Ok, "");
@@ -157,7 +157,7 @@ internal sealed class RedisInstance : IDatabaseInstance
             return (Failed, "the server does not run");
         }
 
-        if (await _promotion.Run(cancel).ConfigureAwait(false) is { Length: > 0 } error)
+        if (await _promotion.Run(cancel) is { Length: > 0 } error)
         {
             _scene.Log($"is not promoted: {error}");
             return (Failed, error);
@@ -165,7 +165,7 @@ internal sealed class RedisInstance : IDatabaseInstance
 
         _wanted = ServerRole.Primary;
         _care.Begin(isPromoted: true);
-        await _scene.Look(cancel).ConfigureAwait(false);
+        await _scene.Look(cancel);
         WatchProcess();
         return (Ok, "");
     }
@@ -178,7 +178,7 @@ internal sealed class RedisInstance : IDatabaseInstance
         {
             if (_wanted == ServerRole.Stopped)
             {
-                await Adopt(cancel).ConfigureAwait(false);
+                await Adopt(cancel);
             }
 
             var isPrimary = _wanted == ServerRole.Primary;
@@ -194,8 +194,8 @@ internal sealed class RedisInstance : IDatabaseInstance
         {
             // Lower the promotion score before the scheduler runs, so that a replica is promoted.
             _scene.Log("the server's process is gone");
-            using var turn = await _turns.Interrupt().ConfigureAwait(false);
-            await _demotion.TellNoPrimary(HasHeirs ? PromotionScoreMachine.Unfit : null).ConfigureAwait(false);
+            using var turn = await _turns.Interrupt();
+            await _demotion.TellNoPrimary(HasHeirs ? PromotionScoreMachine.Unfit : null);
         }
 
         (_wanted, var was) = (ServerRole.Stopped, _wanted);
@@ -220,8 +220,8 @@ internal sealed class RedisInstance : IDatabaseInstance
 
     private async Task Adopt(CancellationToken cancel)
     {
-        using var turn = await _turns.Take(cancel).ConfigureAwait(false);
-        if (_wanted != ServerRole.Stopped || await _scene.Look(cancel).ConfigureAwait(false) is not { } look)
+        using var turn = await _turns.Take(cancel);
+        if (_wanted != ServerRole.Stopped || await _scene.Look(cancel) is not { } look)
         {
             return;
         }
@@ -244,13 +244,13 @@ internal sealed class RedisInstance : IDatabaseInstance
         WatchProcess();
         if (_wanted == ServerRole.Primary)
         {
-            await _promotion.TakeBack(cancel).ConfigureAwait(false);
+            await _promotion.TakeBack(cancel);
         }
 
-        await AnswerQuestions(cancel).ConfigureAwait(false);
+        await AnswerQuestions(cancel);
         if (_wanted == ServerRole.Standby)
         {
-            await _promotion.Prepare(cancel).ConfigureAwait(false);
+            await _promotion.Prepare(cancel);
         }
 
         if (!IsDue || _wanted == ServerRole.Stopped)
@@ -261,11 +261,11 @@ internal sealed class RedisInstance : IDatabaseInstance
         _lookedAt = _scene.Time.GetTimestamp();
         if (!_scene.Process.Find())
         {
-            await _scene.Facts.Say(RedisFollower.Wish, null, cancel).ConfigureAwait(false);
+            await _scene.Facts.Say(RedisFollower.Wish, null, cancel);
         }
-        else if (await _scene.Look(cancel).ConfigureAwait(false) is { } look)
+        else if (await _scene.Look(cancel) is { } look)
         {
-            await Keep(look, cancel).ConfigureAwait(false);
+            await Keep(look, cancel);
         }
     }
 
@@ -294,28 +294,28 @@ internal sealed class RedisInstance : IDatabaseInstance
             {
                 // Another node has been promoted in the meantime. Kill this server so that it accepts no more writes.
                 _scene.Log($"{record.Primary} was promoted meanwhile: this server is killed");
-                await _scene.End(isClean: false, RedisScene.Quick).ConfigureAwait(false);
+                await _scene.End(isClean: false, RedisScene.Quick);
                 return;
             }
 
-            var notes = (string[])[await _care.Step(look, cancel).ConfigureAwait(false), _scene.Space()];
-            await facts.Note(string.Join("; ", notes.Where(note => note.Length > 0)), cancel).ConfigureAwait(false);
+            var notes = (string[])[await _care.Step(look, cancel), _scene.Space()];
+            await facts.Note(string.Join("; ", notes.Where(note => note.Length > 0)), cancel);
         }
         else
         {
-            await _follower.Step(look, cancel).ConfigureAwait(false);
-            await facts.Note(_scene.Space(), cancel).ConfigureAwait(false);
+            await _follower.Step(look, cancel);
+            await facts.Note(_scene.Space(), cancel);
         }
 
         if (!_promotion.IsSettled)
         {
-            await facts.Score(ScoreOf(look), cancel).ConfigureAwait(false);
+            await facts.Score(ScoreOf(look), cancel);
         }
 
-        if (facts.Record is null && !_answered.Contains("first") && await _scene.Report(cancel).ConfigureAwait(false) is { } own)
+        if (facts.Record is null && !_answered.Contains("first") && await _scene.Report(cancel) is { } own)
         {
             _answered.Add("first");
-            await facts.Answer("first", own, cancel).ConfigureAwait(false);
+            await facts.Answer("first", own, cancel);
         }
     }
 
@@ -346,9 +346,9 @@ internal sealed class RedisInstance : IDatabaseInstance
         foreach (var question in _scene.Facts.Questions.Where(question => !_answered.Contains(question)).ToList())
         {
             _scene.Process.Find();
-            if (await _scene.LetGo(cancel).ConfigureAwait(false)
-                && await _scene.Report(cancel).ConfigureAwait(false) is { } own
-                && (await _scene.Facts.Answer(question, own, cancel).ConfigureAwait(false)).Length == 0)
+            if (await _scene.LetGo(cancel)
+                && await _scene.Report(cancel) is { } own
+                && (await _scene.Facts.Answer(question, own, cancel)).Length == 0)
             {
                 _answered.Add(question);
             }

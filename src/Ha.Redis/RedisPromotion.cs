@@ -63,8 +63,8 @@ internal sealed class RedisPromotion : ICandidate
     {
         var facts = _scene.Facts;
         _parts.Begin();
-        var (allowed, error) = await _talk.Allowed(cancel).ConfigureAwait(false);
-        if (allowed is null || await _scene.Look(cancel).ConfigureAwait(false) is not { } look)
+        var (allowed, error) = await _talk.Allowed(cancel);
+        if (allowed is null || await _scene.Look(cancel) is not { } look)
         {
             return allowed is null ? error : _scene.Refusal;
         }
@@ -75,12 +75,11 @@ internal sealed class RedisPromotion : ICandidate
         var record = RedisVoterMachine.AtPromotion(self, seen, identity, look.Offset);
         var committing = facts.Write(seen, record, cancel);
         error = await _scene.Do(
-            cancel, [_scene.Guard, .. record.Voters.Where(node => node != self).Select(_scene.LetIn)])
-            .ConfigureAwait(false);
-        var refused = await committing.ConfigureAwait(false);
+            cancel, [_scene.Guard, .. record.Voters.Where(node => node != self).Select(_scene.LetIn)]);
+        var refused = await committing;
         if (error.Length > 0 || refused.Length > 0)
         {
-            await _scene.Do(cancel, RedisScene.Closed).ConfigureAwait(false);
+            await _scene.Do(cancel, RedisScene.Closed);
             return refused.Length > 0 ? $"the promotion could not be committed: {refused}" : error;
         }
 
@@ -89,17 +88,17 @@ internal sealed class RedisPromotion : ICandidate
         _parts.Committed();
         var scoring = facts.Score(PromotionScoreMachine.Primary, cancel);
         _scene.Mark = new RedisMark(record.SystemId, record.Reached.Timeline, null, look.RunId);
-        error = await _scene.Do(cancel, ["replicaof", "no", "one"]).ConfigureAwait(false);
+        error = await _scene.Do(cancel, ["replicaof", "no", "one"]);
         if (error.Length == 0)
         {
             // Publish the new primary immediately. Replicas connect only after they see this, and client writes wait
             // for the first replica.
-            await facts.SayPrimary(record.Reached.Lsn, isReady: true, cancel).ConfigureAwait(false);
+            await facts.SayPrimary(record.Reached.Lsn, isReady: true, cancel);
             _parts.Promoted();
             _talk.Succeeded();
         }
 
-        await scoring.ConfigureAwait(false);
+        await scoring;
         return error;
     }
 
@@ -113,19 +112,19 @@ internal sealed class RedisPromotion : ICandidate
         try
         {
             using var other = await RedisSession.Open(
-                address, settings.Port, settings.Password, RedisScene.Quick, _scene.Time, cancel).ConfigureAwait(false);
+                address, settings.Port, settings.Password, RedisScene.Quick, _scene.Time, cancel);
             var replies = await other.AskAll(
-                RedisScene.Quick, cancel, RedisScene.Closed, _scene.LetIn(cluster.Self), ["replicaof", "no", "one"]).ConfigureAwait(false);
+                RedisScene.Quick, cancel, RedisScene.Closed, _scene.LetIn(cluster.Self), ["replicaof", "no", "one"]);
             if (replies.OfType<RespReply.Refusal>().FirstOrDefault() is { } refusal)
             {
                 return SafeText.Of($"{after.Node} does not give what it has more: {refusal.Reason}");
             }
 
-            var end = await other.Ask(RedisScene.Quick, cancel, "info").ConfigureAwait(false) is RespReply.Text info
+            var end = await other.Ask(RedisScene.Quick, cancel, "info") is RespReply.Text info
                 ? RedisLook.Parse(info.Value)?.Offset ?? 0 : 0;
-            var error = await Take(after, address, end, cancel).ConfigureAwait(false);
-            await _scene.Do(cancel, RedisScene.Alone).ConfigureAwait(false);
-            await other.AskAll(RedisScene.Quick, cancel, RedisScene.Alone).ConfigureAwait(false);
+            var error = await Take(after, address, end, cancel);
+            await _scene.Do(cancel, RedisScene.Alone);
+            await other.AskAll(RedisScene.Quick, cancel, RedisScene.Alone);
             return error;
         }
         catch (Exception e) when (RedisScene.IsExpected(e))
@@ -139,11 +138,11 @@ internal sealed class RedisPromotion : ICandidate
     private async Task<string> Take(
         PromotionAnswer.After after, string address, ulong end, CancellationToken cancel)
     {
-        var error = await _scene.Follow(address, cancel).ConfigureAwait(false);
+        var error = await _scene.Follow(address, cancel);
         var began = _scene.Time.GetTimestamp();
         while (error.Length == 0)
         {
-            if (await _scene.Look(cancel).ConfigureAwait(false) is { IsLinked: true } look
+            if (await _scene.Look(cancel) is { IsLinked: true } look
                 && look.Offset >= end && _scene.Facts.Record is { } record)
             {
                 var (era, offset) = after.Position;
@@ -156,7 +155,7 @@ internal sealed class RedisPromotion : ICandidate
                 return $"{after.Node} has more ({after.Position}), and did not give it in {s_fetchTimeout.TotalSeconds:0} s";
             }
 
-            await Task.Delay(s_pollInterval, _scene.Time, cancel).ConfigureAwait(false);
+            await Task.Delay(s_pollInterval, _scene.Time, cancel);
         }
 
         return error;
@@ -166,7 +165,7 @@ internal sealed class RedisPromotion : ICandidate
     {
         try
         {
-            return (long?)(await _scene.Look(CancellationToken.None).ConfigureAwait(false))?.Offset;
+            return (long?)(await _scene.Look(CancellationToken.None))?.Offset;
         }
         catch (OperationCanceledException)
         {

@@ -169,7 +169,7 @@ internal sealed class RedisScene : IDisposable
             "--min-replicas-to-write", TooMany,
         ];
         var end = await Account.Run(
-            Settings.Program, words, new Dictionary<string, string>(), s_startTimeout, cancel).ConfigureAwait(false);
+            Settings.Program, words, new Dictionary<string, string>(), s_startTimeout, cancel);
         return end switch
         {
             { SpawnError: not 0 } => $"{Settings.Program} could not be run: error {end.SpawnError}",
@@ -202,7 +202,7 @@ internal sealed class RedisScene : IDisposable
     /// <summary>Queries the server's status. Returns null if the query fails.</summary>
     public async Task<RedisLook?> Look(CancellationToken cancel)
     {
-        var replies = await Ask(cancel, ["info"]).ConfigureAwait(false);
+        var replies = await Ask(cancel, ["info"]);
         if (replies is not [RespReply.Text text] || RedisLook.Parse(text.Value) is not { } look)
         {
             return null;
@@ -226,7 +226,7 @@ internal sealed class RedisScene : IDisposable
     /// <returns>The error messages of the failed commands, or empty on success.</returns>
     public async Task<string> Do(CancellationToken cancel, params IReadOnlyList<string[]> commands)
     {
-        var replies = await Ask(cancel, commands).ConfigureAwait(false);
+        var replies = await Ask(cancel, commands);
         return replies is null ? Refusal : SafeText.Of(string.Join(
             "; ", replies.OfType<RespReply.Refusal>().Select(refusal => refusal.Reason)));
     }
@@ -284,7 +284,7 @@ internal sealed class RedisScene : IDisposable
                 : record is null ? null : new DataReport(self, 0, default, IsAtRest: true);
         }
 
-        if (await Look(cancel).ConfigureAwait(false) is not { } look)
+        if (await Look(cancel) is not { } look)
         {
             return null;
         }
@@ -312,7 +312,7 @@ internal sealed class RedisScene : IDisposable
             return true;
         }
 
-        if (await Look(cancel).ConfigureAwait(false) is { IsPrimary: true } look && IsWhole(look)
+        if (await Look(cancel) is { IsPrimary: true } look && IsWhole(look)
             && Facts.Record?.Primary == Facts.Cluster.Self)
         {
             // This server is the current primary and is being polled, for example after a brief absence. Only a demote
@@ -321,7 +321,7 @@ internal sealed class RedisScene : IDisposable
         }
 
         Promise.Give(Era);
-        return (await Do(cancel, Closed, Alone).ConfigureAwait(false)).Length == 0;
+        return (await Do(cancel, Closed, Alone)).Length == 0;
     }
 
     /// <summary>Terminates the server.</summary>
@@ -331,7 +331,7 @@ internal sealed class RedisScene : IDisposable
     public async Task<bool> End(bool isClean, TimeSpan limit)
     {
         var began = Time.GetTimestamp();
-        var last = isClean && Process.Find() ? await Look(CancellationToken.None).ConfigureAwait(false) : null;
+        var last = isClean && Process.Find() ? await Look(CancellationToken.None) : null;
         if (last is not null)
         {
             // With an append-only file, no snapshot is needed. Without one, the server must save a full snapshot, which
@@ -339,7 +339,7 @@ internal sealed class RedisScene : IDisposable
             _ = Ask(CancellationToken.None, ["shutdown", last.IsAppending ? "nosave" : "save"]);
             while (Process.IsAlive() && Time.GetElapsedTime(began) < limit * 0.75)
             {
-                await Task.Delay(s_pollInterval, Time).ConfigureAwait(false);
+                await Task.Delay(s_pollInterval, Time);
             }
 
             if (!Process.IsAlive() && IsWhole(last) && Mark is { } mark)
@@ -350,7 +350,7 @@ internal sealed class RedisScene : IDisposable
 
         Drop();
         var left = limit - Time.GetElapsedTime(began);
-        var isGone = await Process.KillAll(Time, left > limit / 4 ? left : limit / 4).ConfigureAwait(false);
+        var isGone = await Process.KillAll(Time, left > limit / 4 ? left : limit / 4);
         Forget();
         return isGone;
     }
@@ -393,8 +393,8 @@ internal sealed class RedisScene : IDisposable
         var session = _session;
         try
         {
-            session ??= await Open(cancel).ConfigureAwait(false);
-            return await session.AskAll(Quick, cancel, commands).ConfigureAwait(false);
+            session ??= await Open(cancel);
+            return await session.AskAll(Quick, cancel, commands);
         }
         catch (Exception e) when (IsExpected(e) || e is OperationCanceledException)
         {
@@ -414,12 +414,11 @@ internal sealed class RedisScene : IDisposable
 
     private async Task<RedisSession> Open(CancellationToken cancel)
     {
-        await _opening.WaitAsync(cancel).ConfigureAwait(false);
+        await _opening.WaitAsync(cancel);
         try
         {
             return _session ??= await RedisSession.Open(
-                Facts.Cluster.AddressOf(Facts.Cluster.Self), Settings.Port, Settings.Password, Quick, Time, cancel)
-                .ConfigureAwait(false);
+                Facts.Cluster.AddressOf(Facts.Cluster.Self), Settings.Port, Settings.Password, Quick, Time, cancel);
         }
         finally
         {

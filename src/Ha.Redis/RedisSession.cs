@@ -30,14 +30,12 @@ internal sealed class RedisSession : IDisposable
         try
         {
             await session.Within(
-                timeout, async limit => await session._socket.ConnectAsync(host, port, limit).ConfigureAwait(false),
-                cancel)
-                .ConfigureAwait(false);
+                timeout, async limit => await session._socket.ConnectAsync(host, port, limit),
+                cancel);
 
             // A server without a password answers AUTH with an error but allows all clients, so that error is ignored.
             if (password is not null
-                && await session.Ask(timeout, cancel, user == "default" ? ["auth", password] : ["auth", user, password])
-                    .ConfigureAwait(false) is RespReply.Refusal refusal
+                && await session.Ask(timeout, cancel, user == "default" ? ["auth", password] : ["auth", user, password]) is RespReply.Refusal refusal
                 && !refusal.Reason.Contains("without any password", StringComparison.Ordinal))
             {
                 throw new IOException($"the server does not let us in: {SafeText.Of(refusal.Reason)}");
@@ -57,7 +55,7 @@ internal sealed class RedisSession : IDisposable
 
     /// <summary>Sends one command and returns its reply.</summary>
     public async Task<RespReply> Ask(TimeSpan timeout, CancellationToken cancel, params string[] words) =>
-        (await AskAll(timeout, cancel, words).ConfigureAwait(false))[0];
+        (await AskAll(timeout, cancel, words))[0];
 
     /// <summary>Sends several commands in one pipeline and returns their replies.</summary>
     /// <exception cref="IOException">The connection broke, or a reply is malformed.</exception>
@@ -65,7 +63,7 @@ internal sealed class RedisSession : IDisposable
     public async Task<RespReply[]> AskAll(
         TimeSpan timeout, CancellationToken cancel, params IReadOnlyList<string[]> commands)
     {
-        await _turn.WaitAsync(cancel).ConfigureAwait(false);
+        await _turn.WaitAsync(cancel);
         var isWhole = false;
         try
         {
@@ -77,15 +75,15 @@ internal sealed class RedisSession : IDisposable
                     byte[] bytes = [.. commands.SelectMany(words => RespCodec.Encode(words))];
                     for (var sent = 0; sent < bytes.Length;)
                     {
-                        sent += await _socket.SendAsync(bytes.AsMemory(sent), limit).ConfigureAwait(false);
+                        sent += await _socket.SendAsync(bytes.AsMemory(sent), limit);
                     }
 
                     for (var index = 0; index < replies.Length; index++)
                     {
-                        replies[index] = await Next(limit).ConfigureAwait(false);
+                        replies[index] = await Next(limit);
                     }
                 },
-                cancel).ConfigureAwait(false);
+                cancel);
             isWhole = true;
             return replies;
         }
@@ -126,7 +124,7 @@ internal sealed class RedisSession : IDisposable
                 Array.Resize(ref _bytes, _filled * 2);
             }
 
-            var read = await _socket.ReceiveAsync(_bytes.AsMemory(_filled), cancel).ConfigureAwait(false);
+            var read = await _socket.ReceiveAsync(_bytes.AsMemory(_filled), cancel);
             _filled += read > 0 ? read : throw new IOException("the server closed the connection");
         }
     }
@@ -137,7 +135,7 @@ internal sealed class RedisSession : IDisposable
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancel);
         try
         {
-            await act(either.Token).ConfigureAwait(false);
+            await act(either.Token);
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {

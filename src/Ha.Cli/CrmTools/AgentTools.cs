@@ -63,14 +63,14 @@ internal static class AgentTools
         var tool = s_tools[name];
         if (!ToolOptions.TryParse(words, tool.Options, out var options, out var mistake))
         {
-            await error.WriteLineAsync($"{name}: {mistake}").ConfigureAwait(false);
+            await error.WriteLineAsync($"{name}: {mistake}");
             return ExitCode.Usage;
         }
 
         var (given, file, trouble) = ToolFiles.Read(name, options);
         if (trouble is not null)
         {
-            return await End(name, trouble, output, error).ConfigureAwait(false);
+            return await End(name, trouble, output, error);
         }
 
         if (file is not null || name is "pacemakerd" or "crm_diff")
@@ -78,12 +78,12 @@ internal static class AgentTools
             // No daemon is needed: the CIB comes from a file, or the tool does not use cluster state.
             var scene = file ?? new ToolScene(Cib.Empty, "", HasQuorum: false, null);
             var step = tool.Decide(options, scene with { Given = given, Now = Now() });
-            return await End(name, ToolFiles.Write(step), output, error).ConfigureAwait(false);
+            return await End(name, ToolFiles.Write(step), output, error);
         }
 
         using var client = new NodeClient(
             Environment.GetEnvironmentVariable("HA_SOCKET") ?? CommandRoot.DefaultSocket, s_timeout);
-        return await Ask(name, options, given, agents, client, output, error).ConfigureAwait(false);
+        return await Ask(name, options, given, agents, client, output, error);
     }
 
     private static async Task<int> Ask(
@@ -92,10 +92,10 @@ internal static class AgentTools
     {
         for (var tries = 1; ; tries++)
         {
-            var (state, cib, trouble) = await client.ReadCib(default).ConfigureAwait(false);
+            var (state, cib, trouble) = await client.ReadCib(default);
             if (state is null || cib is null)
             {
-                await error.WriteLineAsync($"{name}: {trouble!.Text}").ConfigureAwait(false);
+                await error.WriteLineAsync($"{name}: {trouble!.Text}");
                 return trouble.Code;
             }
 
@@ -110,8 +110,7 @@ internal static class AgentTools
             var step = s_tools[name].Decide(options, scene);
             if (step is ToolStep.Fencing fencing)
             {
-                step = await ToolFencing.Carry(client, fencing, FencingTools.Seconds(options["timeout"]))
-                    .ConfigureAwait(false);
+                step = await ToolFencing.Carry(client, fencing, FencingTools.Seconds(options["timeout"]));
             }
 
             if (step is ToolStep.Dampen dampen)
@@ -124,11 +123,11 @@ internal static class AgentTools
 
             if (step is not ToolStep.Change { Wanted: var wanted })
             {
-                return await End(name, step, output, error).ConfigureAwait(false);
+                return await End(name, step, output, error);
             }
 
             var sent = await client.Post(
-                "v1/change", CibCodec.Encode(wanted), ReplyJson.Default.ChangeReply, default).ConfigureAwait(false);
+                "v1/change", CibCodec.Encode(wanted), ReplyJson.Default.ChangeReply, default);
             if (sent.Value is { Outcome: "fail" } moved && IsOvertaken(wanted, moved.Revision) && tries < MostTries)
             {
                 continue;
@@ -141,7 +140,7 @@ internal static class AgentTools
                 ({ Outcome: "fail" } failed, _) => new ToolStep.Fail(ExitCode.Failed, failed.Text),
                 (var unknown, _) => new ToolStep.Fail(ExitCode.TimedOut, unknown.Text),
             };
-            return await End(name, step, output, error).ConfigureAwait(false);
+            return await End(name, step, output, error);
         }
     }
 
@@ -157,10 +156,10 @@ internal static class AgentTools
         switch (step)
         {
             case ToolStep.Fail fail:
-                await error.WriteLineAsync($"{name}: {fail.Text}").ConfigureAwait(false);
+                await error.WriteLineAsync($"{name}: {fail.Text}");
                 return fail.ExitCode;
             case ToolStep.Say { Text.Length: > 0 } say:
-                await output.WriteLineAsync(say.Text).ConfigureAwait(false);
+                await output.WriteLineAsync(say.Text);
                 return say.Code;
             default:
                 return ExitCode.Ok;

@@ -25,7 +25,7 @@ internal static class ToolFencing
         if (step.Wanted is { } wanted)
         {
             var sent = await client.Post(
-                "v1/change", CibCodec.Encode(wanted), ReplyJson.Default.ChangeReply, default).ConfigureAwait(false);
+                "v1/change", CibCodec.Encode(wanted), ReplyJson.Default.ChangeReply, default);
             if (sent.Value is not { Outcome: "ok" })
             {
                 return new ToolStep.Fail(sent.Error?.Code ?? ExitCode.Failed, sent.Error?.Text ?? sent.Value!.Text);
@@ -36,7 +36,7 @@ internal static class ToolFencing
         var start = clock.GetTimestamp();
         while (clock.GetElapsedTime(start) < TimeSpan.FromSeconds(seconds == 0 ? UsualSeconds : seconds))
         {
-            var (_, cib, _) = await client.ReadCib(default).ConfigureAwait(false);
+            var (_, cib, _) = await client.ReadCib(default);
             switch (cib?.Status.Fencing.FirstOrDefault(record => record.Id == step.Id))
             {
                 case { State: FencingState.Succeeded }:
@@ -45,7 +45,7 @@ internal static class ToolFencing
                     return new ToolStep.Fail(ExitCode.Failed, $"{failed.Target} was not fenced: {failed.Error}");
             }
 
-            await Task.Delay(s_look, clock).ConfigureAwait(false);
+            await Task.Delay(s_look, clock);
         }
 
         return new ToolStep.Fail(ExitCode.TimedOut, "it is not fenced yet; it goes on: ha fence history");

@@ -149,7 +149,7 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
         }
 
         BeginAnew();
-        await _started.ConfigureAwait(false);
+        await _started;
     }
 
     private Started? Current => _started is { IsCompletedSuccessfully: true, Result: { } started } ? started : null;
@@ -159,9 +159,9 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
     private async Task<Started?> Next(Task<Started?> before, MemberName? name)
     {
         await Task.Yield();
-        if (await before.ConfigureAwait(false) is { } ended)
+        if (await before is { } ended)
         {
-            await ended.System.Terminate().ConfigureAwait(false);
+            await ended.System.Terminate();
         }
 
         if (name is not { } self)

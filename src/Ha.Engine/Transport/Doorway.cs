@@ -75,7 +75,7 @@ internal sealed class Doorway(MeshSettings settings, ProgramRegister programs, I
             Socket socket;
             try
             {
-                socket = await door.AcceptAsync(cancel).ConfigureAwait(false);
+                socket = await door.AcceptAsync(cancel);
             }
             catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
             {
@@ -116,24 +116,24 @@ internal sealed class Doorway(MeshSettings settings, ProgramRegister programs, I
             limit.CancelAfter(Handshake.Timeout);
             try
             {
-                if (await Handshake.Secure(stream, settings.Key, settings.Invitations.IsInvited, limit.Token)
-                    .ConfigureAwait(false) is { } guest)
+                if (await Handshake.Secure(
+                    stream, settings.Key, settings.Invitations.IsInvited, limit.Token) is { } guest)
                 {
-                    await Welcome(stream, guest, limit.Token).ConfigureAwait(false);
+                    await Welcome(stream, guest, limit.Token);
                     return;
                 }
 
-                var program = await Handshake.Accept(stream, settings.Self, limit.Token).ConfigureAwait(false);
+                var program = await Handshake.Accept(stream, settings.Self, limit.Token);
                 if (!_nodes.Contains(program.NodeId))
                 {
-                    await SayFarewell(stream, program, limit.Token).ConfigureAwait(false);
+                    await SayFarewell(stream, program, limit.Token);
                     return;
                 }
 
                 isWaiting = false;
                 places.Release();
                 Called(program.NodeId);
-                await Read(stream, program, cancel).ConfigureAwait(false);
+                await Read(stream, program, cancel);
             }
             catch (Exception e) when (e is AuthenticationException or InvalidDataException)
             {
@@ -157,7 +157,7 @@ internal sealed class Doorway(MeshSettings settings, ProgramRegister programs, I
     private async Task Welcome(SslStream stream, byte[] guest, CancellationToken cancel)
     {
         if (settings.Invitations.Gift() is { } gift
-            && await JoinCall.Answer(stream, gift, cancel).ConfigureAwait(false))
+            && await JoinCall.Answer(stream, gift, cancel))
         {
             settings.Invitations.Accepted(guest);
         }
@@ -169,10 +169,10 @@ internal sealed class Doorway(MeshSettings settings, ProgramRegister programs, I
     {
         if (Farewell is { } farewell)
         {
-            await stream.WriteAsync(Frames.Of(1, farewell), cancel).ConfigureAwait(false);
+            await stream.WriteAsync(Frames.Of(1, farewell), cancel);
         }
 
-        await stream.ShutdownAsync().ConfigureAwait(false);
+        await stream.ShutdownAsync();
         throw new InvalidDataException($"node {program.NodeId} has this cluster's key, and is none of its nodes");
     }
 
@@ -182,8 +182,7 @@ internal sealed class Doorway(MeshSettings settings, ProgramRegister programs, I
         programs.Open(program);
         try
         {
-            await Frames.Read(stream, (number, message) => programs.Take(program, number, message), cancel)
-                .ConfigureAwait(false);
+            await Frames.Read(stream, (number, message) => programs.Take(program, number, message), cancel);
             isKernelsWord = true;
         }
         catch (Exception e) when (Handshake.IsKernelsWord(e))

@@ -26,7 +26,7 @@ internal static class Frames
     {
         var buffer = new byte[FirstBuffer];
         var filled = 0;
-        while (await stream.ReadAsync(buffer.AsMemory(filled), cancel).ConfigureAwait(false) is > 0 and var count)
+        while (await stream.ReadAsync(buffer.AsMemory(filled), cancel) is > 0 and var count)
         {
             filled += count;
             var start = 0;

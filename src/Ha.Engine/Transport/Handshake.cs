@@ -45,9 +45,9 @@ internal static class Handshake
     public static async Task<LinkMember> Connect(
         SslStream stream, ClusterKey key, LinkMember self, uint wanted, CancellationToken cancel)
     {
-        await Secure(stream, key.Context, key.IsOurs, cancel).ConfigureAwait(false);
-        await stream.WriteAsync(Greeting(self, wanted), cancel).ConfigureAwait(false);
-        var (peer, _) = await ReadGreeting(stream, cancel).ConfigureAwait(false);
+        await Secure(stream, key.Context, key.IsOurs, cancel);
+        await stream.WriteAsync(Greeting(self, wanted), cancel);
+        var (peer, _) = await ReadGreeting(stream, cancel);
         return peer.NodeId == wanted ? peer
             : throw new InvalidDataException($"node {peer.NodeId} answers there, and not node {wanted}");
     }
@@ -102,7 +102,7 @@ internal static class Handshake
                     return guest is not null || (shown is not null && key.IsOurs(shown));
                 },
             },
-            cancel).ConfigureAwait(false);
+            cancel);
         return guest;
     }
 
@@ -110,8 +110,8 @@ internal static class Handshake
     /// <returns>The daemon that connected.</returns>
     public static async Task<LinkMember> Accept(SslStream stream, LinkMember self, CancellationToken cancel)
     {
-        var (peer, wanted) = await ReadGreeting(stream, cancel).ConfigureAwait(false);
-        await stream.WriteAsync(Greeting(self, peer.NodeId), cancel).ConfigureAwait(false);
+        var (peer, wanted) = await ReadGreeting(stream, cancel);
+        await stream.WriteAsync(Greeting(self, peer.NodeId), cancel);
         return wanted == self.NodeId ? peer
             : throw new InvalidDataException($"node {peer.NodeId} looks for node {wanted} here, and this is node {self.NodeId}");
     }
@@ -140,7 +140,7 @@ internal static class Handshake
     private static async Task<(LinkMember Peer, uint Wanted)> ReadGreeting(SslStream stream, CancellationToken cancel)
     {
         var bytes = new byte[Bytes];
-        await stream.ReadExactlyAsync(bytes, cancel).ConfigureAwait(false);
+        await stream.ReadExactlyAsync(bytes, cancel);
         uint Field(int at) => BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(at));
         return Field(0) == Magic ? (new LinkMember(Field(8), Field(12)), Field(4))
             : throw new InvalidDataException("it speaks another version: install the same version of ha on all hosts");

@@ -26,7 +26,7 @@ public static class JoinCall
         for (var tries = 1; ; tries++)
         {
             var began = TimeProvider.System.GetTimestamp();
-            var why = await AskOnce(token, keep, cancel).ConfigureAwait(false);
+            var why = await AskOnce(token, keep, cancel);
             var wasQuick = TimeProvider.System.GetElapsedTime(began) < Handshake.Timeout * 0.9;
             if (why.Length == 0 || tries == MostTries || wasQuick)
             {
@@ -44,7 +44,7 @@ public static class JoinCall
             limit.CancelAfter(Handshake.Timeout * 2);
             try
             {
-                return await Ask(token, door, keep, limit.Token).ConfigureAwait(false);
+                return await Ask(token, door, keep, limit.Token);
             }
             catch (Exception e) when (e is SocketException or OperationCanceledException)
             {
@@ -68,9 +68,9 @@ public static class JoinCall
     internal static async Task<bool> Answer(SslStream stream, JoinGift gift, CancellationToken cancel)
     {
         var writer = new WireWriter().Text(gift.Key).Bytes(EngineCodec.Encode(new EngineMessage.Nodes(gift.Nodes)));
-        await stream.WriteAsync(Frames.Of(1, writer.Written), cancel).ConfigureAwait(false);
+        await stream.WriteAsync(Frames.Of(1, writer.Written), cancel);
         var answer = new byte[1];
-        await stream.ReadExactlyAsync(answer, cancel).ConfigureAwait(false);
+        await stream.ReadExactlyAsync(answer, cancel);
         return answer[0] == Thanks;
     }
 
@@ -79,12 +79,12 @@ public static class JoinCall
     {
         using var key = ClusterKey.Of(token.Secret) ?? throw new InvalidDataException("no secret");
         using var socket = new Socket(door.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        await socket.ConnectAsync(door, cancel).ConfigureAwait(false);
+        await socket.ConnectAsync(door, cancel);
         await using var stream = new SslStream(new NetworkStream(socket));
         await Handshake.Secure(
             stream, key.Context,
-            shown => CryptographicOperations.FixedTimeEquals(JoinToken.FingerprintOf(shown), token.Fingerprint), cancel)
-            .ConfigureAwait(false);
+            shown => CryptographicOperations.FixedTimeEquals(JoinToken.FingerprintOf(shown), token.Fingerprint),
+            cancel);
         JoinGift? gift = null;
         using var read = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         try
@@ -96,7 +96,7 @@ public static class JoinCall
                     gift = Read(message.Span);
                     read.Cancel();
                 },
-                read.Token).ConfigureAwait(false);
+                read.Token);
         }
         catch (OperationCanceledException) when (gift is not null)
         {
@@ -111,7 +111,7 @@ public static class JoinCall
         var error = keep(gift);
         if (error.Length == 0)
         {
-            await stream.WriteAsync(new[] { Thanks }, cancel).ConfigureAwait(false);
+            await stream.WriteAsync(new[] { Thanks }, cancel);
         }
 
         return error;

@@ -114,7 +114,7 @@ internal sealed class Lane(
         try
         {
             using var socket = NewSocket(address, network);
-            await socket.ConnectAsync(address, limit.Token).ConfigureAwait(false);
+            await socket.ConnectAsync(address, limit.Token);
             events.OnAnswer(peer.Node, isEmpty: false);
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException)
@@ -134,7 +134,7 @@ internal sealed class Lane(
         {
             try
             {
-                if (await Carry(address, network, cancel).ConfigureAwait(false))
+                if (await Carry(address, network, cancel))
                 {
                     retry = s_shortestRetry;
                 }
@@ -151,7 +151,7 @@ internal sealed class Lane(
 
             try
             {
-                await _wake.WaitAsync(retry, cancel).ConfigureAwait(false);
+                await _wake.WaitAsync(retry, cancel);
             }
             catch (OperationCanceledException)
             {
@@ -169,10 +169,9 @@ internal sealed class Lane(
         Handshake.Prepare(socket, settings.LostAfter);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(Handshake.Timeout);
-        await socket.ConnectAsync(address, limit.Token).ConfigureAwait(false);
+        await socket.ConnectAsync(address, limit.Token);
         await using var stream = new SslStream(new NetworkStream(socket));
-        var program = await Handshake.Connect(stream, settings.Key, settings.Self, peer.Node, limit.Token)
-            .ConfigureAwait(false);
+        var program = await Handshake.Connect(stream, settings.Key, settings.Self, peer.Node, limit.Token);
         _said = "";
         programs.Open(program);
         var isKernelsWord = false;
@@ -188,8 +187,7 @@ internal sealed class Lane(
                 }
             }
 
-            var first = await Task.WhenAny(path.Write(stream), Listen(stream, program, path.Cancel))
-                .ConfigureAwait(false);
+            var first = await Task.WhenAny(path.Write(stream), Listen(stream, program, path.Cancel));
             isKernelsWord = first is { IsFaulted: true, Exception.InnerException: { } fault }
                 ? Handshake.IsKernelsWord(fault) : first.IsCompletedSuccessfully;
         }
@@ -257,15 +255,14 @@ internal sealed class Lane(
         public async Task Write(SslStream stream)
         {
             var buffer = new MemoryStream();
-            while (await _frames.Reader.WaitToReadAsync(ended.Token).ConfigureAwait(false))
+            while (await _frames.Reader.WaitToReadAsync(ended.Token))
             {
                 while (buffer.Length < LargestWrite && _frames.Reader.TryRead(out var frame))
                 {
                     buffer.Write(frame);
                 }
 
-                await stream.WriteAsync(buffer.GetBuffer().AsMemory(0, (int)buffer.Length), ended.Token)
-                    .ConfigureAwait(false);
+                await stream.WriteAsync(buffer.GetBuffer().AsMemory(0, (int)buffer.Length), ended.Token);
                 Interlocked.Add(ref _waiting, -buffer.Length);
                 buffer.SetLength(0);
                 if (buffer.Capacity > LargestWrite)

@@ -103,9 +103,9 @@ internal sealed class TlsMesh : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _ended.CancelAsync().ConfigureAwait(false);
+        await _ended.CancelAsync();
         _doorway.Dispose();
-        await Task.WhenAll(_running).ConfigureAwait(false);
+        await Task.WhenAll(_running);
         _ended.Dispose();
     }
 
@@ -119,7 +119,7 @@ internal sealed class TlsMesh : IAsyncDisposable
 
     private async Task Ask(uint node, Lane lane)
     {
-        await lane.Ask(_ended.Token).ConfigureAwait(false);
+        await lane.Ask(_ended.Token);
         lock (_asked)
         {
             _asked.Remove(node);

@@ -31,7 +31,7 @@ internal sealed class MariadbClient(
                 $"insert ignore into {MariadbWorkload.TableOf(plan)} values ({writer}, {number}, @@server_id); ")
                 + $"select row_count(), @@server_id, if(row_count() > 0, {Written}, {Position})";
             var beganAt = Now;
-            var (outcome, rows, error) = await Ask(text, cancel).ConfigureAwait(false);
+            var (outcome, rows, error) = await Ask(text, cancel);
             var answer = rows is [[var made, var server, var gtid], ..]
                 ? (IsNew: made != "0", Server: uint.Parse(server, CultureInfo.InvariantCulture), Number: GtidText.NumberOf(gtid))
                 : default;
@@ -40,7 +40,7 @@ internal sealed class MariadbClient(
                     answer.Number));
             var isDone = outcome == AttemptOutcome.Acknowledged;
             number += isDone ? 1 : 0;
-            await Rest(isDone ? plan.Pause : plan.ReconnectDelay, cancel).ConfigureAwait(false);
+            await Rest(isDone ? plan.Pause : plan.ReconnectDelay, cancel);
         }
 
         return attempts;
@@ -55,7 +55,7 @@ internal sealed class MariadbClient(
         while (!cancel.IsCancellationRequested)
         {
             var beganAt = Now;
-            var (outcome, rows, _) = await Ask(text, cancel).ConfigureAwait(false);
+            var (outcome, rows, _) = await Ask(text, cancel);
             if (outcome == AttemptOutcome.Acknowledged && rows is [[var server, var gtid], ..])
             {
                 var highest = ValueMap<int>.Of(rows.Skip(1).Select(row =>
@@ -65,7 +65,7 @@ internal sealed class MariadbClient(
                         GtidText.NumberOf(gtid)));
             }
 
-            await Rest(TimeSpan.FromMilliseconds(10), cancel).ConfigureAwait(false);
+            await Rest(TimeSpan.FromMilliseconds(10), cancel);
         }
 
         return reads;
@@ -87,13 +87,12 @@ internal sealed class MariadbClient(
             {
                 using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
                 patience.CancelAfter(plan.ConnectTimeout);
-                _connection = await MariadbWorkload.Open(plan, knock, firstPatience, patience.Token)
-                    .ConfigureAwait(false);
+                _connection = await MariadbWorkload.Open(plan, knock, firstPatience, patience.Token);
             }
 
             // An unreachable server would not respond to a cancellation either, so on timeout the query is abandoned.
             isSent = true;
-            return (AttemptOutcome.Acknowledged, await Once(_connection, text).WaitAsync(plan.AttemptTimeout, time).ConfigureAwait(false), "");
+            return (AttemptOutcome.Acknowledged, await Once(_connection, text).WaitAsync(plan.AttemptTimeout, time), "");
         }
         catch (Exception e) when (e is OperationCanceledException or TimeoutException)
         {
@@ -120,17 +119,17 @@ internal sealed class MariadbClient(
     private static async Task<List<string[]>> Once(MySqlConnection connection, string text)
     {
         await using var command = new MySqlCommand(text, connection);
-        await using var reader = await command.ExecuteReaderAsync().ConfigureAwait(false);
+        await using var reader = await command.ExecuteReaderAsync();
         var rows = new List<string[]>();
         do
         {
-            while (await reader.ReadAsync().ConfigureAwait(false))
+            while (await reader.ReadAsync())
             {
                 rows.Add([.. Enumerable.Range(0, reader.FieldCount)
                     .Select(index => Convert.ToString(reader.GetValue(index), CultureInfo.InvariantCulture) ?? "")]);
             }
         }
-        while (await reader.NextResultAsync().ConfigureAwait(false));
+        while (await reader.NextResultAsync());
         return rows;
     }
 
@@ -144,7 +143,7 @@ internal sealed class MariadbClient(
     {
         if (pause > TimeSpan.Zero && !cancel.IsCancellationRequested)
         {
-            await Task.Delay(pause, time, CancellationToken.None).ConfigureAwait(false);
+            await Task.Delay(pause, time, CancellationToken.None);
         }
     }
 }

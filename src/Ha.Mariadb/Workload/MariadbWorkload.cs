@@ -23,8 +23,8 @@ public static class MariadbWorkload
             plan,
             $"create database if not exists `{plan.Database}`; drop table if exists {TableOf(plan)}; create table {TableOf(plan)} "
             + "(writer int, number int, server int unsigned, primary key (writer, number)) engine = InnoDB",
-            TimeSpan.Zero, time).ConfigureAwait(false);
-        var patience = await Measure(plan, knock, time).ConfigureAwait(false);
+            TimeSpan.Zero, time);
+        var patience = await Measure(plan, knock, time);
         using var limit = new CancellationTokenSource(plan.Length, time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancel);
         var began = time.GetTimestamp();
@@ -32,17 +32,17 @@ public static class MariadbWorkload
             .Select(_ => new MariadbClient(plan, knock, patience, time, began)).ToList();
         var writing = clients.Take(plan.Writers).Select((client, index) => client.Write(index + 1, end.Token)).ToList();
         var reading = clients.Skip(plan.Writers).Select(client => client.Read(end.Token)).ToList();
-        await during(end.Token).ConfigureAwait(false);
-        var attempts = (await Task.WhenAll(writing).ConfigureAwait(false)).SelectMany(each => each).ToList();
-        var reads = (await Task.WhenAll(reading).ConfigureAwait(false)).SelectMany(each => each).ToList();
+        await during(end.Token);
+        var attempts = (await Task.WhenAll(writing)).SelectMany(each => each).ToList();
+        var reads = (await Task.WhenAll(reading)).SelectMany(each => each).ToList();
         var length = time.GetElapsedTime(began);
         clients.ForEach(client => client.Dispose());
 
         // Commit one write first, so that the final rows are read from a working primary.
-        await Settled(plan, $"replace into {TableOf(plan)} values (0, 0, 0)", plan.SettleTimeout, time).ConfigureAwait(false);
+        await Settled(plan, $"replace into {TableOf(plan)} values (0, 0, 0)", plan.SettleTimeout, time);
         var rows = await Tried(
             plan, (connection, _) => Rows(plan, connection), plan.SettleTimeout, plan.SettleTimeout,
-                time).ConfigureAwait(false);
+                time);
         return ServerTimelines.History(attempts, reads, rows, length);
     }
 
@@ -72,9 +72,9 @@ public static class MariadbWorkload
             var isOpen = false;
             try
             {
-                await connection.OpenAsync(patience.Token).WaitAsync(patience.Token).ConfigureAwait(false);
+                await connection.OpenAsync(patience.Token).WaitAsync(patience.Token);
                 isOpen = hosts.Count == 1
-                    || !await IsReadOnly(connection).WaitAsync(patience.Token).ConfigureAwait(false);
+                    || !await IsReadOnly(connection).WaitAsync(patience.Token);
                 if (isOpen)
                 {
                     return connection;
@@ -84,13 +84,13 @@ public static class MariadbWorkload
             {
                 // Timed out: no node holds the virtual IP, the IP moved during the attempt, or the server is slow.
                 limit = limit < s_longestPatience ? limit * 2 : limit;
-                await (hosts.Count == 1 ? knock.At(hosts[0], cancel) : Task.CompletedTask).ConfigureAwait(false);
+                await (hosts.Count == 1 ? knock.At(hosts[0], cancel) : Task.CompletedTask);
             }
             catch (MySqlException e)
                 when (!cancel.IsCancellationRequested && e.ErrorCode != MySqlErrorCode.AccessDenied)
             {
                 limit = firstPatience;
-                await Task.Delay(plan.ReconnectDelay, TimeProvider.System, cancel).ConfigureAwait(false);
+                await Task.Delay(plan.ReconnectDelay, TimeProvider.System, cancel);
             }
             finally
             {
@@ -119,9 +119,9 @@ public static class MariadbWorkload
         {
             // Probe the port once now. Until a probe has succeeded, it assumes a slow network and backs off to one
             // attempt per second.
-            await knock.At(WorkloadKnock.PlaceOf(plan.Host.Trim(), plan.Port), patience.Token).ConfigureAwait(false);
+            await knock.At(WorkloadKnock.PlaceOf(plan.Host.Trim(), plan.Port), patience.Token);
             var began = time.GetTimestamp();
-            Close(await Open(plan, knock, s_longestPatience, patience.Token).ConfigureAwait(false));
+            Close(await Open(plan, knock, s_longestPatience, patience.Token));
             var all = time.GetElapsedTime(began) * (plan.Writers + plan.Readers);
             return all < s_firstPatience ? s_firstPatience : all > s_longestPatience ? s_longestPatience : all;
         }
@@ -134,7 +134,7 @@ public static class MariadbWorkload
     private static async Task<bool> IsReadOnly(MySqlConnection connection)
     {
         await using var command = new MySqlCommand("select @@global.read_only", connection);
-        return Convert.ToString(await command.ExecuteScalarAsync().ConfigureAwait(false), CultureInfo.InvariantCulture) is not ("0" or "OFF");
+        return Convert.ToString(await command.ExecuteScalarAsync(), CultureInfo.InvariantCulture) is not ("0" or "OFF");
     }
 
     // The command timeout is disabled because MySqlConnector enforces it with KILL QUERY, which would let a commit
@@ -157,9 +157,9 @@ public static class MariadbWorkload
     private static async Task<IReadOnlyList<ServerRow>> Rows(WorkloadPlan plan, MySqlConnection connection)
     {
         await using var command = new MySqlCommand($"select writer, number, server from {TableOf(plan)} where writer > 0", connection);
-        await using var reader = await command.ExecuteReaderAsync().ConfigureAwait(false);
+        await using var reader = await command.ExecuteReaderAsync();
         var rows = new List<ServerRow>();
-        while (await reader.ReadAsync().ConfigureAwait(false))
+        while (await reader.ReadAsync())
         {
             rows.Add(new ServerRow(reader.GetInt32(0), reader.GetInt32(1), reader.GetUInt32(2)));
         }
@@ -173,7 +173,7 @@ public static class MariadbWorkload
         async (connection, _) =>
         {
             await using var command = new MySqlCommand(text, connection);
-            return await command.ExecuteNonQueryAsync().ConfigureAwait(false);
+            return await command.ExecuteNonQueryAsync();
         },
         s_patience, limit, time);
 
@@ -195,13 +195,13 @@ public static class MariadbWorkload
             MySqlConnection? connection = null;
             try
             {
-                connection = await Open(plan, knock, firstPatience, patience.Token).ConfigureAwait(false);
-                return await act(connection, patience.Token).WaitAsync(patience.Token).ConfigureAwait(false);
+                connection = await Open(plan, knock, firstPatience, patience.Token);
+                return await act(connection, patience.Token).WaitAsync(patience.Token);
             }
             catch (Exception e) when (e is MySqlException or OperationCanceledException or IOException
                 && time.GetElapsedTime(began) < limit)
             {
-                await Task.Delay(TimeSpan.FromMilliseconds(100), time, CancellationToken.None).ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromMilliseconds(100), time, CancellationToken.None);
             }
             catch (OperationCanceledException e)
             {

@@ -84,10 +84,10 @@ internal sealed class AlertBook(AlertPast? past)
             {
                 return past is null
                     ? new AlertPage([], above, IsWhole: false)
-                    : await past.Between(number, above, cancel).ConfigureAwait(false);
+                    : await past.Between(number, above, cancel);
             }
 
-            await grown.WaitAsync(cancel).ConfigureAwait(false);
+            await grown.WaitAsync(cancel);
         }
     }
 }

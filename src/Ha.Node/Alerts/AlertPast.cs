@@ -33,13 +33,13 @@ internal sealed class AlertPast(Func<HistoryQuery, CancellationToken, Task<Histo
                     .Unwrap();
             }
 
-            var page = await reading.ConfigureAwait(false);
+            var page = await reading;
             if (page.IsWhole || tries == MostTries)
             {
                 return page;
             }
 
-            await Task.Delay(s_retryDelay, time, cancel).ConfigureAwait(false);
+            await Task.Delay(s_retryDelay, time, cancel);
         }
     }
 
@@ -50,13 +50,13 @@ internal sealed class AlertPast(Func<HistoryQuery, CancellationToken, Task<Histo
         var (first, last) = ((above + 1) / AlertEntry.NumbersOfChange, through / AlertEntry.NumbersOfChange);
         var whole = await read(
             new HistoryQuery { Max = 1, Below = first * 2, IsWanted = item => item is PastStep { IsWhole: true } },
-            cancel).ConfigureAwait(false);
+            cancel);
         var steps = await read(
             new HistoryQuery
             {
                 Max = int.MaxValue, Above = whole.Items is [var state] ? state.Number - 1 : 0, Below = (last * 2) + 1,
             },
-            cancel).ConfigureAwait(false);
+            cancel);
         var (player, entries, played) = (new StepPlayer(), new List<AlertEntry>(), 0L);
         foreach (var step in steps.Items.OfType<PastStep>())
         {

@@ -24,7 +24,7 @@ internal sealed class AlertReceivers(SecretStore secrets, Action<string> journal
         var alert = notice.Alert;
         // The recipient can also refer to a secret.
         var (error, found) = await secrets.Resolve(
-            alert.Parameters.SetItem(Recipient, notice.Recipient), alert.Timeout, cancel).ConfigureAwait(false);
+            alert.Parameters.SetItem(Recipient, notice.Recipient), alert.Timeout, cancel);
         if (error.Length > 0)
         {
             // Retry: an administrator may still add the secret.
@@ -35,9 +35,9 @@ internal sealed class AlertReceivers(SecretStore secrets, Action<string> journal
         return alert.Path switch
         {
             Alert.Journal => Write(notice),
-            Alert.Mail => await InTime(_mail, notice, cancel).ConfigureAwait(false),
-            Alert.Webhook => await InTime(_web, notice, cancel).ConfigureAwait(false),
-            _ => await Call(notice, cancel).ConfigureAwait(false),
+            Alert.Mail => await InTime(_mail, notice, cancel),
+            Alert.Webhook => await InTime(_web, notice, cancel),
+            _ => await Call(notice, cancel),
         };
     }
 
@@ -50,7 +50,7 @@ internal sealed class AlertReceivers(SecretStore secrets, Action<string> journal
         limit.CancelAfter(notice.Alert.Timeout);
         try
         {
-            return await way.Tell(notice, limit.Token).ConfigureAwait(false);
+            return await way.Tell(notice, limit.Token);
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
@@ -63,7 +63,7 @@ internal sealed class AlertReceivers(SecretStore secrets, Action<string> journal
         var variables = notice.Variables.Concat(notice.Alert.Parameters).DistinctBy(pair => pair.Key)
             .ToValueMap(pair => pair.Key, pair => pair.Value);
         var (trouble, mayTryAgain) = await AlertProgram.Call(
-            notice.Alert.Path, variables, notice.Alert.Timeout, cancel).ConfigureAwait(false);
+            notice.Alert.Path, variables, notice.Alert.Timeout, cancel);
         return new AlertAnswer(trouble, !mayTryAgain);
     }
 

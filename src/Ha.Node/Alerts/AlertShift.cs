@@ -125,8 +125,8 @@ internal sealed class AlertShift
     /// epoch.</summary>
     public async Task MayTell(CancellationToken cancel)
     {
-        await _handedOver.WaitAsync(cancel).ConfigureAwait(false);
-        await _inEpoch.Task.WaitAsync(cancel).ConfigureAwait(false);
+        await _handedOver.WaitAsync(cancel);
+        await _inEpoch.Task.WaitAsync(cancel);
         cancel.ThrowIfCancellationRequested();
     }
 
@@ -155,7 +155,7 @@ internal sealed class AlertShift
         Close();
         await Task.WhenAll(Ways.Select(way => way.Ended)).WaitAsync(LongestFarewell, _hands.Time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-        await _hands.Mark((Mark with { IsLast = true }).ToString()).ConfigureAwait(false);
+        await _hands.Mark((Mark with { IsLast = true }).ToString());
     }
 
     // Existing workers get the new alert settings, because the old settings may be why their deliveries were failing.
@@ -190,7 +190,7 @@ internal sealed class AlertShift
             if (!_isClosed && _view is { IsActive: true } view && Mark.ToString() is var text
                 && text != AlertMark.TextOf(view.Cib.Status.Find(view.Self)))
             {
-                await _hands.Mark(text).ConfigureAwait(false);
+                await _hands.Mark(text);
             }
         }
         while (Interlocked.CompareExchange(ref _marking, Marking.Idle, Marking.Busy) != Marking.Busy);

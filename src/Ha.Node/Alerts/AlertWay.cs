@@ -67,8 +67,8 @@ internal sealed class AlertWay
         {
             while (true)
             {
-                await _shift.MayTell(_closed.Token).ConfigureAwait(false);
-                var page = await _hands.Book.After(Handled, _closed.Token).ConfigureAwait(false);
+                await _shift.MayTell(_closed.Token);
+                var page = await _hands.Book.After(Handled, _closed.Token);
                 if (!page.IsWhole)
                 {
                     Lose("this node's history lacks events that may not have been told; see: ha events");
@@ -76,7 +76,7 @@ internal sealed class AlertWay
 
                 foreach (var entry in page.Entries)
                 {
-                    await Carry(entry).ConfigureAwait(false);
+                    await Carry(entry);
                     Pass(entry.Number);
                     _shift.Moved();
                 }
@@ -96,15 +96,14 @@ internal sealed class AlertWay
         var began = _hands.Time.GetTimestamp();
         for (var delay = s_firstDelay; ; delay = delay * 2 < s_longestDelay ? delay * 2 : s_longestDelay)
         {
-            await _shift.MayTell(_closed.Token).ConfigureAwait(false);
+            await _shift.MayTell(_closed.Token);
             var alert = _alert;
             if (entry.Number <= Handled || !AlertChecks.IsAsked(alert, entry.Happened))
             {
                 return;
             }
 
-            var answer = await _hands.Receiver.Tell(AlertNotice.Of(alert, _recipient, entry, _shift.Cib), _hands.End)
-                .ConfigureAwait(false);
+            var answer = await _hands.Receiver.Tell(AlertNotice.Of(alert, _recipient, entry, _shift.Cib), _hands.End);
             _isSilent = answer is { IsFinal: false, Trouble.Length: > 0 };
             if (answer.Trouble.Length == 0)
             {
@@ -128,7 +127,7 @@ internal sealed class AlertWay
                 Say($"{answer.Trouble}; it is tried again for {alert.RetryFor.TotalMinutes:0.#} min");
             }
 
-            await Task.Delay(delay, _hands.Time, _closed.Token).ConfigureAwait(false);
+            await Task.Delay(delay, _hands.Time, _closed.Token);
         }
     }
 

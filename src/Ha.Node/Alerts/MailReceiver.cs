@@ -43,13 +43,13 @@ internal sealed class MailReceiver : IAlertReceiver
                 tls == "never" ? SecureSocketOptions.None
                 : port == TlsPort ? SecureSocketOptions.SslOnConnect
                 : tls == "always" ? SecureSocketOptions.StartTls : SecureSocketOptions.StartTlsWhenAvailable,
-                cancel).ConfigureAwait(false);
+                cancel);
             if (Setting("user").Length > 0)
             {
-                await client.AuthenticateAsync(Setting("user"), Setting("password"), cancel).ConfigureAwait(false);
+                await client.AuthenticateAsync(Setting("user"), Setting("password"), cancel);
             }
 
-            await client.SendAsync(MessageOf(notice, from, to), cancel).ConfigureAwait(false);
+            await client.SendAsync(MessageOf(notice, from, to), cancel);
         }
         catch (SmtpCommandException e)
         {

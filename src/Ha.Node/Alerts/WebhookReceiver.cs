@@ -17,7 +17,7 @@ internal sealed class WebhookReceiver : IAlertReceiver, IDisposable
     /// <remarks>If the server closes the connection without a response, the request is retried once immediately. The
     /// Idempotency-Key header lets the server detect duplicates.</remarks>
     public async Task<AlertAnswer> Tell(AlertNotice notice, CancellationToken cancel) =>
-        await Try(notice, cancel).ConfigureAwait(false) ?? await Try(notice, cancel).ConfigureAwait(false)
+        await Try(notice, cancel) ?? await Try(notice, cancel)
             ?? new AlertAnswer("it ends the connection without an answer", IsFinal: false);
 
     private async Task<AlertAnswer?> Try(AlertNotice notice, CancellationToken cancel)
@@ -51,8 +51,7 @@ internal sealed class WebhookReceiver : IAlertReceiver, IDisposable
         try
         {
             // The response body is not needed and may be of any size, so it is not read.
-            using var answer = await _client.Value.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel)
-                .ConfigureAwait(false);
+            using var answer = await _client.Value.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel);
             var code = (int)answer.StatusCode;
             return answer.IsSuccessStatusCode ? AlertAnswer.Told
                 : new AlertAnswer($"{address.Host} answers {code}", IsFinal: code is < 500 and not (408 or 425 or 429));

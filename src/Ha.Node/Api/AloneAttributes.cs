@@ -64,7 +64,7 @@ internal sealed class AloneAttributes(INodeGateway node, ApiChanges changes)
             var moved = node.NextChange(default);
             if (node.View.Epoch is not EpochState.Active)
             {
-                await moved.ConfigureAwait(false);
+                await moved;
                 continue;
             }
 
@@ -81,7 +81,7 @@ internal sealed class AloneAttributes(INodeGateway node, ApiChanges changes)
 
             if (!next.Set.IsPermanent || Lasting(node.View.Cib, next.Set) == next.Before)
             {
-                var outcome = await changes.Propose(next.Set, principal, isAgent: true, default).ConfigureAwait(false);
+                var outcome = await changes.Propose(next.Set, principal, isAgent: true, default);
                 if (outcome is not ChangeOutcome.Ok && node.View.Epoch is not EpochState.Active)
                 {
                     continue;

@@ -26,23 +26,22 @@ internal sealed class ApiActs(INodeGateway node, ApiChanges changes, Func<long> 
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status400BadRequest, ExitCode.BadData,
-                "send the words of one change in JSON, such as [\"move\",\"vip\",\"--to\",\"beta\"]; everything else: ha help")
-                .ConfigureAwait(false);
+                "send the words of one change in JSON, such as [\"move\",\"vip\",\"--to\",\"beta\"]; everything else: ha help");
             return;
         }
 
         using var output = new StringWriter(CultureInfo.InvariantCulture);
         using var error = new StringWriter(CultureInfo.InvariantCulture);
         var caught = new CaughtChange { Output = output, Error = error };
-        var code = await CommandTree.Answer(words, caught).ConfigureAwait(false);
+        var code = await CommandTree.Answer(words, caught);
         if (caught.Wanted is not { } wanted)
         {
             var said = error.ToString() + output;
-            await Refuse(context, code, said.Replace("ha: ", "", StringComparison.Ordinal).Trim()).ConfigureAwait(false);
+            await Refuse(context, code, said.Replace("ha: ", "", StringComparison.Ordinal).Trim());
             return;
         }
 
-        await Weigh(context, wanted).ConfigureAwait(false);
+        await Weigh(context, wanted);
     }
 
     private async Task Weigh(HttpContext context, WantedChange wanted)
@@ -50,14 +49,12 @@ internal sealed class ApiActs(INodeGateway node, ApiChanges changes, Func<long> 
         var (cib, time) = (node.View.Cib, now());
         if (wanted.Check(cib) is { } mistake)
         {
-            await ApiServer.Refuse(context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject, mistake)
-                .ConfigureAwait(false);
+            await ApiServer.Refuse(context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject, mistake);
             return;
         }
 
         var change = wanted.Make(time);
-        if (await changes.IsRefused(context, wanted.IsDryRun ? AccessRole.Viewer : AccessRoles.Needed(change))
-            .ConfigureAwait(false))
+        if (await changes.IsRefused(context, wanted.IsDryRun ? AccessRole.Viewer : AccessRoles.Needed(change)))
         {
             return;
         }
@@ -71,29 +68,26 @@ internal sealed class ApiActs(INodeGateway node, ApiChanges changes, Func<long> 
         var doubt = ReachView.CannotBe(cib, change, time);
         if (refusal.Length > 0 && (node.View.IsActive || change is not CibChange.ConfirmOff))
         {
-            await Refuse(context, ExitCode.Refused, refusal).ConfigureAwait(false);
+            await Refuse(context, ExitCode.Refused, refusal);
         }
         else if (wanted.IsDryRun)
         {
             await ApiServer.Write(
-                context, preview!.Reply with { Disturbed = disturbed, Doubt = doubt }, ReplyJson.Default.PlanReply)
-                .ConfigureAwait(false);
+                context, preview!.Reply with { Disturbed = disturbed, Doubt = doubt }, ReplyJson.Default.PlanReply);
         }
         else if (!wanted.IsSure && disturbed.Count > 0)
         {
             await Refuse(
                 context, ExitCode.Refused,
-                $"this would also stop or move {string.Join(", ", disturbed)}; add --allow {string.Join(' ', disturbed)}, or --yes")
-                .ConfigureAwait(false);
+                $"this would also stop or move {string.Join(", ", disturbed)}; add --allow {string.Join(' ', disturbed)}, or --yes");
         }
         else if (!wanted.IsSure && doubt is not null)
         {
-            await Refuse(context, ExitCode.CannotBeReached, $"{doubt}; to ask for it all the same: --yes")
-                .ConfigureAwait(false);
+            await Refuse(context, ExitCode.CannotBeReached, $"{doubt}; to ask for it all the same: --yes");
         }
         else
         {
-            await changes.Propose(context, change).ConfigureAwait(false);
+            await changes.Propose(context, change);
         }
     }
 

@@ -25,16 +25,15 @@ internal static class ApiBodies
         var length = context.Request.ContentLength;
         if (length <= ApiLimits.MaxShortBodyBytes)
         {
-            await work(context, await Read(context, (int)length.Value).ConfigureAwait(false)).ConfigureAwait(false);
+            await work(context, await Read(context, (int)length.Value));
             return;
         }
 
-        await s_long.WaitAsync(context.RequestAborted).ConfigureAwait(false);
+        await s_long.WaitAsync(context.RequestAborted);
         try
         {
             // Do not preallocate for an oversized body; the server rejects it on the first read.
-            await work(context, await Read(context, length <= most ? (int)length.Value : 0).ConfigureAwait(false))
-                .ConfigureAwait(false);
+            await work(context, await Read(context, length <= most ? (int)length.Value : 0));
         }
         finally
         {
@@ -45,7 +44,7 @@ internal static class ApiBodies
     private static async Task<byte[]> Read(HttpContext context, int expected)
     {
         using var body = new MemoryStream(expected);
-        await context.Request.Body.CopyToAsync(body, context.RequestAborted).ConfigureAwait(false);
+        await context.Request.Body.CopyToAsync(body, context.RequestAborted);
         return body.Length == body.Capacity ? body.GetBuffer() : body.ToArray();
     }
 }

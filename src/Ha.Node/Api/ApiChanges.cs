@@ -34,8 +34,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
     {
         if (!CibCodec.TryDecode(body, out CibChange? change, out var error))
         {
-            await ApiServer.Refuse(context, StatusCodes.Status400BadRequest, ExitCode.BadData, $"this is no change: {error}")
-                .ConfigureAwait(false);
+            await ApiServer.Refuse(context, StatusCodes.Status400BadRequest, ExitCode.BadData, $"this is no change: {error}");
             return;
         }
 
@@ -43,16 +42,16 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status403Forbidden, ExitCode.NotPermitted,
-                $"{change!.GetType().Name} is for nodes alone").ConfigureAwait(false);
+                $"{change!.GetType().Name} is for nodes alone");
             return;
         }
 
-        if (await IsRefused(context, AccessRoles.Needed(change!)).ConfigureAwait(false))
+        if (await IsRefused(context, AccessRoles.Needed(change!)))
         {
             return;
         }
 
-        await Propose(context, change!).ConfigureAwait(false);
+        await Propose(context, change!);
     }
 
     /// <summary>Responds with 403 and returns true if the caller lacks the required role.</summary>
@@ -63,8 +62,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             return false;
         }
 
-        await ApiServer.Refuse(context, StatusCodes.Status403Forbidden, ExitCode.NotPermitted, refusal)
-            .ConfigureAwait(false);
+        await ApiServer.Refuse(context, StatusCodes.Status403Forbidden, ExitCode.NotPermitted, refusal);
         return true;
     }
 
@@ -90,13 +88,12 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         var isDryRun = query.Flag("dryRun");
         if (query.Error.Length > 0)
         {
-            await ApiServer.Refuse(context, StatusCodes.Status400BadRequest, ExitCode.Usage, query.Error)
-                .ConfigureAwait(false);
+            await ApiServer.Refuse(context, StatusCodes.Status400BadRequest, ExitCode.Usage, query.Error);
             return;
         }
 
         // Viewers may do a dry run, because it changes nothing and reveals no secrets.
-        if (await IsRefused(context, isDryRun ? AccessRole.Viewer : AccessRole.Admin).ConfigureAwait(false))
+        if (await IsRefused(context, isDryRun ? AccessRole.Viewer : AccessRole.Admin))
         {
             return;
         }
@@ -106,7 +103,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         {
             await ApiServer.Write(
                 context, CheckView.Of("cluster.conf", file), ReplyJson.Default.CheckReply,
-                StatusCodes.Status422UnprocessableEntity).ConfigureAwait(false);
+                StatusCodes.Status422UnprocessableEntity);
             return;
         }
 
@@ -121,26 +118,26 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
                 : ApiServer.Write(
                     context,
                     preview.Reply with { Changes = [.. ConfigurationDiff.Of(cib.Configuration, configuration)] },
-                    ReplyJson.Default.PlanReply)).ConfigureAwait(false);
+                    ReplyJson.Default.PlanReply));
             return;
         }
 
-        await Propose(context, change).ConfigureAwait(false);
+        await Propose(context, change);
     }
 
     private async Task InPlace(HttpContext context, Func<HttpContext, byte[], Task> work)
     {
-        if (!await _places.WaitAsync(TimeSpan.Zero, context.RequestAborted).ConfigureAwait(false))
+        if (!await _places.WaitAsync(TimeSpan.Zero, context.RequestAborted))
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status503ServiceUnavailable, ExitCode.Unreachable,
-                $"{ApiLimits.MaxChangesAtOnce} changes are under way already; try again").ConfigureAwait(false);
+                $"{ApiLimits.MaxChangesAtOnce} changes are under way already; try again");
             return;
         }
 
         try
         {
-            await ApiBodies.With(context, ApiLimits.MaxBodyBytes, work).ConfigureAwait(false);
+            await ApiBodies.With(context, ApiLimits.MaxBodyBytes, work);
         }
         finally
         {
@@ -151,10 +148,8 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
     /// <summary>Proposes a change and responds with its outcome.</summary>
     public async Task Propose(HttpContext context, CibChange change)
     {
-        var outcome = await Propose(change, ApiServer.PrincipalOf(context), isAgent: false, context.RequestAborted)
-            .ConfigureAwait(false);
-        await ApiServer.Write(context, ReplyOf(outcome, node.View.Cib.Revision), ReplyJson.Default.ChangeReply)
-            .ConfigureAwait(false);
+        var outcome = await Propose(change, ApiServer.PrincipalOf(context), isAgent: false, context.RequestAborted);
+        await ApiServer.Write(context, ReplyOf(outcome, node.View.Cib.Revision), ReplyJson.Default.ChangeReply);
     }
 
     /// <summary>Stamps a change with its author and time, validates it on a copy of the CIB, and proposes it to the
@@ -173,13 +168,13 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             var moved = node.NextChange(cancel);
             var outcome = mistake is not null
                 ? new ChangeOutcome.Fail(mistake)
-                : await Try(whole, principal, cancel).ConfigureAwait(false);
+                : await Try(whole, principal, cancel);
             while (outcome is ChangeOutcome.Fail { Reason: var reason }
                 && reason.StartsWith(CibChanges.RevisionMoved, StringComparison.Ordinal)
                 && whole is CibChange.SetConfiguration { ExpectedRevision: { } seen } && node.View.Cib.Revision == seen)
             {
                 // The cluster has a newer revision than this node. Wait for it to arrive.
-                await moved.ConfigureAwait(false);
+                await moved;
                 moved = node.NextChange(cancel);
             }
 
@@ -222,7 +217,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             ? new ChangeOutcome.Fail($"the engine sees {off.Node}: it is not off")
             : view.Epoch is EpochState.Inactive { IsQuorate: false } alone && change is not CibChange.ConfirmOff
             ? new ChangeOutcome.Fail($"{view.Self} cannot change anything now: {alone.Reason}")
-            : await node.Propose(change, principal, ApiLimits.ChangeDeadline, cancel).ConfigureAwait(false);
+            : await node.Propose(change, principal, ApiLimits.ChangeDeadline, cancel);
     }
 
     private static ChangeReply ReplyOf(ChangeOutcome outcome, long revision) => outcome switch

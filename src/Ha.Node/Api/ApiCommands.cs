@@ -20,16 +20,15 @@ internal static class ApiCommands
             || !AnsweredCall.IsAnswered(words))
         {
             await ApiServer.Refuse(
-                context, StatusCodes.Status400BadRequest, ExitCode.BadData, "the whole program does this").ConfigureAwait(false);
+                context, StatusCodes.Status400BadRequest, ExitCode.BadData, "the whole program does this");
             return;
         }
 
         using var output = new StringWriter(CultureInfo.InvariantCulture);
         using var error = new StringWriter(CultureInfo.InvariantCulture);
         string[] line = words[0].StartsWith('[') ? words : [.. words, "--socket", ApiServer.SocketOf(context)];
-        var code = await CommandTree.Answer(line, new AnsweredCall(color == "color") { Output = output, Error = error })
-            .ConfigureAwait(false);
-        await Send(context, code, output.ToString(), error.ToString()).ConfigureAwait(false);
+        var code = await CommandTree.Answer(line, new AnsweredCall(color == "color") { Output = output, Error = error });
+        await Send(context, code, output.ToString(), error.ToString());
     }
 
     /// <summary>Writes the response: a line with the exit code and the length of stdout in bytes, then stdout, then

@@ -14,10 +14,10 @@ internal static class ApiPlaces
     public static async Task InTurn(HttpContext context, Func<Task> answer)
     {
         var places = ApiServer.PeerOf(context) is { UserId: 0 } ? s_ofRoot : s_ofOthers;
-        await places.WaitAsync(context.RequestAborted).ConfigureAwait(false);
+        await places.WaitAsync(context.RequestAborted);
         try
         {
-            await answer().ConfigureAwait(false);
+            await answer();
         }
         finally
         {

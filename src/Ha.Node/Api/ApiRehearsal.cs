@@ -41,11 +41,11 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status400BadRequest, ExitCode.Usage,
-                query.Error.Length > 0 ? query.Error : $"runs is {runs}; write a number from 1 to {MostRuns}").ConfigureAwait(false);
+                query.Error.Length > 0 ? query.Error : $"runs is {runs}; write a number from 1 to {MostRuns}");
             return;
         }
 
-        if (await changes.IsRefused(context, AccessRole.Operator).ConfigureAwait(false))
+        if (await changes.IsRefused(context, AccessRole.Operator))
         {
             return;
         }
@@ -61,7 +61,7 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
             }
         }
 
-        await Answer(context).ConfigureAwait(false);
+        await Answer(context);
     }
 
     private async Task Run(string text, int runs)
@@ -72,7 +72,7 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
             var file = Path.Combine(folder, "cluster.conf");
             var trouble = PrivateFile.Write(file, text);
             var (report, said) = trouble.Length > 0
-                ? (null, trouble) : await Rehearse(file, runs).ConfigureAwait(false);
+                ? (null, trouble) : await Rehearse(file, runs);
             End(report, said);
         }
         catch (Exception e) when (e is Win32Exception or IOException or JsonException)
@@ -104,11 +104,11 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
         {
             var output = process.StandardOutput.ReadToEndAsync(limit.Token);
             var error = process.StandardError.ReadToEndAsync(limit.Token);
-            await process.WaitForExitAsync(limit.Token).ConfigureAwait(false);
-            var said = await output.ConfigureAwait(false);
+            await process.WaitForExitAsync(limit.Token);
+            var said = await output;
             return process.ExitCode == ExitCode.Ok && said.Length > 0
                 ? (JsonSerializer.Deserialize(said, ReplyJson.Default.RehearsalReply), "")
-                : (null, Told(said, await error.ConfigureAwait(false), process.ExitCode));
+                : (null, Told(said, await error, process.ExitCode));
         }
         catch (OperationCanceledException)
         {

@@ -14,8 +14,7 @@ internal sealed class ApiRevisions(INodeGateway node)
     public async Task List(HttpContext context)
     {
         var found = await node.Past(
-            PastStreams.Revisions, new HistoryQuery { Max = PastStreams.MaxRevisions }, context.RequestAborted)
-            .ConfigureAwait(false);
+            PastStreams.Revisions, new HistoryQuery { Max = PastStreams.MaxRevisions }, context.RequestAborted);
         await ApiServer.Write(
             context,
             new RevisionsReply
@@ -28,7 +27,7 @@ internal sealed class ApiRevisions(INodeGateway node)
                 ],
                 Trouble = found.Trouble.Length > 0 ? found.Trouble : null,
             },
-            ReplyJson.Default.RevisionsReply).ConfigureAwait(false);
+            ReplyJson.Default.RevisionsReply);
     }
 
     /// <summary>Handles GET /v1/revisions/N: returns the configuration of one revision.</summary>
@@ -38,15 +37,14 @@ internal sealed class ApiRevisions(INodeGateway node)
         var found = await node.Past(
             PastStreams.Revisions,
             new HistoryQuery { Max = 1, IsWanted = item => item.Number.ToString(Invariant) == name },
-            context.RequestAborted).ConfigureAwait(false);
+            context.RequestAborted);
         if (found.Items is not [PastRevision revision] || RevisionLog.Unpack(revision) is not { } content)
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,
                 found.Trouble.Length > 0
                     ? $"revision '{UserText.Printable(name)}' cannot be looked for: {found.Trouble}"
-                    : $"{node.View.Self} has no revision '{UserText.Printable(name)}'; those that it has: ha history")
-                .ConfigureAwait(false);
+                    : $"{node.View.Self} has no revision '{UserText.Printable(name)}'; those that it has: ha history");
             return;
         }
 
@@ -63,7 +61,7 @@ internal sealed class ApiRevisions(INodeGateway node)
                 Revision = revision.Number,
                 Cib = CibImage.BytesFor(ApiServer.RoleOf(context, node.View.Cib.Configuration), cib),
             },
-            ReplyJson.Default.ConfigurationReply).ConfigureAwait(false);
+            ReplyJson.Default.ConfigurationReply);
     }
 
     private static IFormatProvider Invariant => System.Globalization.CultureInfo.InvariantCulture;

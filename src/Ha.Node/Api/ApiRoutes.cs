@@ -99,39 +99,37 @@ internal sealed class ApiRoutes
         var (after, withUsage, at) = (query.Text("after"), query.Flag("usage"), query.Number("atMs"));
         if (query.Error.Length > 0)
         {
-            await RefuseQuery(context, query.Error).ConfigureAwait(false);
+            await RefuseQuery(context, query.Error);
             return;
         }
 
         if (at is { } moment)
         {
-            await PastStatus(context, DateTimeOffset.FromUnixTimeMilliseconds(moment)).ConfigureAwait(false);
+            await PastStatus(context, DateTimeOffset.FromUnixTimeMilliseconds(moment));
             return;
         }
 
-        await WaitUntil(() => after is null || StatusView.TokenOf(_node.View) != after, context.RequestAborted)
-            .ConfigureAwait(false);
+        await WaitUntil(() => after is null || StatusView.TokenOf(_node.View) != after, context.RequestAborted);
         var view = _node.View;
         var status = StatusView.Of(view, _plans.Of(view, Now()), Now());
         await ApiServer.Write(
             context, withUsage ? StatusView.WithUsage(status, view.Self, _node.UsageOf) : status,
-            ReplyJson.Default.StatusReply).ConfigureAwait(false);
+            ReplyJson.Default.StatusReply);
     }
 
     private async Task PastStatus(HttpContext context, DateTimeOffset moment)
     {
-        var then = await PastState.At(_node, moment, context.RequestAborted).ConfigureAwait(false);
+        var then = await PastState.At(_node, moment, context.RequestAborted);
         if (then.Cib is not { } cib)
         {
-            await ApiServer.Refuse(context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject, then.Trouble)
-                .ConfigureAwait(false);
+            await ApiServer.Refuse(context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject, then.Trouble);
             return;
         }
 
         var seconds = moment.ToUnixTimeSeconds();
         await ApiServer.Write(
             context, StatusView.Of(FileWhyView.ViewOf(cib), PolicyEngine.Plan(cib, seconds), seconds),
-            ReplyJson.Default.StatusReply).ConfigureAwait(false);
+            ReplyJson.Default.StatusReply);
     }
 
     private async Task Events(HttpContext context)
@@ -143,15 +141,14 @@ internal sealed class ApiRoutes
             span is { } length ? DateTimeOffset.FromUnixTimeSeconds(Now()).AddMilliseconds(-length) : null);
         if (query.Error.Length > 0)
         {
-            await RefuseQuery(context, query.Error).ConfigureAwait(false);
+            await RefuseQuery(context, query.Error);
             return;
         }
 
-        await WaitUntil(() => !isWaiting || _node.EventsAfter(after).Count > 0, context.RequestAborted)
-            .ConfigureAwait(false);
+        await WaitUntil(() => !isWaiting || _node.EventsAfter(after).Count > 0, context.RequestAborted);
         await ApiServer.Write(
-            context, await wanted.Find(_node, after, context.RequestAborted).ConfigureAwait(false),
-            ReplyJson.Default.EventsReply).ConfigureAwait(false);
+            context, await wanted.Find(_node, after, context.RequestAborted),
+            ReplyJson.Default.EventsReply);
     }
 
     private Task CibBytes(HttpContext context) => ApiServer.Write(context, ReplyOf(context, _node.View),
@@ -164,20 +161,18 @@ internal sealed class ApiRoutes
         var index = query.Number("index") ?? 0;
         if (query.Error.Length > 0)
         {
-            await RefuseQuery(context, query.Error).ConfigureAwait(false);
+            await RefuseQuery(context, query.Error);
             return;
         }
 
-        await WaitUntil(() => IsSettled(_node.View, index), context.RequestAborted).ConfigureAwait(false);
+        await WaitUntil(() => IsSettled(_node.View, index), context.RequestAborted);
         if (IsSettled(_node.View, index))
         {
-            await ApiServer.Write(context, ReplyOf(context, _node.View), ReplyJson.Default.CibReply)
-                .ConfigureAwait(false);
+            await ApiServer.Write(context, ReplyOf(context, _node.View), ReplyJson.Default.CibReply);
         }
         else
         {
-            await ApiServer.Refuse(context, StatusCodes.Status408RequestTimeout, ExitCode.TimedOut, "still in progress")
-                .ConfigureAwait(false);
+            await ApiServer.Refuse(context, StatusCodes.Status408RequestTimeout, ExitCode.TimedOut, "still in progress");
         }
     }
 
@@ -208,7 +203,7 @@ internal sealed class ApiRoutes
             var moved = _node.NextChange(limit.Token);
             while (!condition())
             {
-                await moved.ConfigureAwait(false);
+                await moved;
                 moved = _node.NextChange(limit.Token);
             }
         }

@@ -61,7 +61,7 @@ internal sealed partial class ApiServer : IAsyncDisposable
         app.Use(Explain);
         app.UseRouting();
         routes.Map(app);
-        await app.StartAsync(cancel).ConfigureAwait(false);
+        await app.StartAsync(cancel);
         File.SetUnixFileMode(socket, SocketMode);
         GiveToGroup(socket);
         return new ApiServer(app, socket);
@@ -72,14 +72,14 @@ internal sealed partial class ApiServer : IAsyncDisposable
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(2));
         try
         {
-            await _app.StopAsync(limit.Token).ConfigureAwait(false);
+            await _app.StopAsync(limit.Token);
         }
         catch (OperationCanceledException)
         {
             // Requests that are still waiting are aborted.
         }
 
-        await _app.DisposeAsync().ConfigureAwait(false);
+        await _app.DisposeAsync();
         File.Delete(_socket);
     }
 
@@ -139,7 +139,7 @@ internal sealed partial class ApiServer : IAsyncDisposable
     {
         try
         {
-            await next(context).ConfigureAwait(false);
+            await next(context);
         }
         catch (Microsoft.AspNetCore.Http.BadHttpRequestException e) when (!context.Response.HasStarted)
         {
@@ -148,7 +148,7 @@ internal sealed partial class ApiServer : IAsyncDisposable
                 StatusCodes.Status413PayloadTooLarge => $"the body is longer than {LongestOf(context)} bytes",
                 StatusCodes.Status408RequestTimeout => "the body came too slowly",
                 _ => e.Message,
-            }).ConfigureAwait(false);
+            });
             return;
         }
 
@@ -163,13 +163,12 @@ internal sealed partial class ApiServer : IAsyncDisposable
             case StatusCodes.Status404NotFound:
                 await Refuse(
                     context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,
-                    $"there is no {path}; there are: {string.Join(", ", ApiRoutes.Paths)}").ConfigureAwait(false);
+                    $"there is no {path}; there are: {string.Join(", ", ApiRoutes.Paths)}");
                 break;
             case StatusCodes.Status405MethodNotAllowed:
                 await Refuse(
                     context, StatusCodes.Status405MethodNotAllowed, ExitCode.Usage,
-                    $"{path} does not take {UserText.Printable(method)}; it takes {context.Response.Headers.Allow}")
-                    .ConfigureAwait(false);
+                    $"{path} does not take {UserText.Printable(method)}; it takes {context.Response.Headers.Allow}");
                 break;
         }
     }

@@ -22,14 +22,14 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
             || !AgentTools.Names.Contains(name))
         {
             await ApiServer.Refuse(
-                context, StatusCodes.Status400BadRequest, ExitCode.BadData, "this is no helper command").ConfigureAwait(false);
+                context, StatusCodes.Status400BadRequest, ExitCode.BadData, "this is no helper command");
             return;
         }
 
         var (known, decide) = AgentTools.Find(name);
         if (!ToolOptions.TryParse(words, known, out var options, out var mistake))
         {
-            await Answer(context, name, new ToolStep.Fail(ExitCode.Usage, mistake)).ConfigureAwait(false);
+            await Answer(context, name, new ToolStep.Fail(ExitCode.Usage, mistake));
             return;
         }
 
@@ -38,12 +38,12 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
             // On refusal, the front-end client executes the full ha program, which reads files with the caller's
             // permissions and can wait for a long time.
             await ApiServer.Refuse(
-                context, StatusCodes.Status409Conflict, ExitCode.BadData, "this is for the program that asks").ConfigureAwait(false);
+                context, StatusCodes.Status409Conflict, ExitCode.BadData, "this is for the program that asks");
             return;
         }
 
-        var step = await Decide(context, resource, scene => decide(options, scene)).ConfigureAwait(false);
-        await Answer(context, name, step).ConfigureAwait(false);
+        var step = await Decide(context, resource, scene => decide(options, scene));
+        await Answer(context, name, step);
     }
 
     private async Task<ToolStep> Decide(HttpContext context, string resource, Func<ToolScene, ToolStep> decide)
@@ -62,7 +62,7 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
             var step = decide(scene);
             if (step is ToolStep.Dampen dampen)
             {
-                step = await Dampen(context, dampen).ConfigureAwait(false);
+                step = await Dampen(context, dampen);
             }
 
             if (step is not ToolStep.Change { Wanted: var wanted })
@@ -75,7 +75,7 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
                 return new ToolStep.Fail(ExitCode.NotPermitted, refusal);
             }
 
-            var end = await Carry(wanted, ApiServer.PrincipalOf(context), context.RequestAborted).ConfigureAwait(false);
+            var end = await Carry(wanted, ApiServer.PrincipalOf(context), context.RequestAborted);
             if (end is not ToolStep.Fail || !AgentTools.IsOvertaken(wanted, node.View.Cib.Revision)
                 || tries == AgentTools.MostTries)
             {
@@ -99,13 +99,13 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
         // Set the value immediately if any node runs the first release, whose coordinator ignores dampened values.
         if (step is not { Seconds: > 0, Value: { } value } || NodeBuild.OfFirstRelease(node.View.Cib) is not null)
         {
-            var forgotten = await Set(later, null).ConfigureAwait(false);
-            return forgotten is ToolStep.Fail ? forgotten : await Set(step.Name, step.Value).ConfigureAwait(false);
+            var forgotten = await Set(later, null);
+            return forgotten is ToolStep.Fail ? forgotten : await Set(step.Name, step.Value);
         }
 
         var due = DampenedValues.DueOf(node.View.Cib.Status, step.Name, step.Seconds, changes.Now);
         var entry = DampenedValues.Entry(value, due);
-        var kept = await Set(later, entry).ConfigureAwait(false);
+        var kept = await Set(later, entry);
         if (kept is not ToolStep.Fail)
         {
             _ = Settle();
@@ -119,11 +119,11 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
         async Task Settle()
         {
             var wait = TimeSpan.FromSeconds(Math.Max(0, due - changes.Now));
-            await Task.Delay(wait, TimeProvider.System).ConfigureAwait(false);
+            await Task.Delay(wait, TimeProvider.System);
             if (node.View.Cib.Status.Find(step.Node)?.Attributes.Winner(later) == entry
-                && await Set(step.Name, value).ConfigureAwait(false) is not ToolStep.Fail)
+                && await Set(step.Name, value) is not ToolStep.Fail)
             {
-                _ = await Set(later, null).ConfigureAwait(false);
+                _ = await Set(later, null);
             }
         }
     }
@@ -136,14 +136,14 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
             return new ToolStep.Say("");
         }
 
-        switch (await changes.Propose(wanted, principal, isAgent: true, cancel).ConfigureAwait(false))
+        switch (await changes.Propose(wanted, principal, isAgent: true, cancel))
         {
             case ChangeOutcome.Ok ok:
                 // Wait until the change is visible locally, because agents read values back immediately.
                 var moved = node.NextChange(cancel);
                 while (node.View.CommitIndex < ok.Index)
                 {
-                    await moved.ConfigureAwait(false);
+                    await moved;
                     moved = node.NextChange(cancel);
                 }
 

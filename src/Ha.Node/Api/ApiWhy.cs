@@ -22,8 +22,7 @@ internal sealed class ApiWhy(INodeGateway node, PlanMemory plans, Func<long> now
         var (on, isPromoted, at) = (query.Text("on"), query.Flag("promoted"), query.Number("atMs"));
         if (query.Error.Length > 0)
         {
-            await ApiServer.Refuse(context, StatusCodes.Status400BadRequest, ExitCode.Usage, query.Error)
-                .ConfigureAwait(false);
+            await ApiServer.Refuse(context, StatusCodes.Status400BadRequest, ExitCode.Usage, query.Error);
             return;
         }
 
@@ -32,27 +31,25 @@ internal sealed class ApiWhy(INodeGateway node, PlanMemory plans, Func<long> now
             var view = node.View;
             await Write(
                 context, view, plans.Of(view, now()), new Question(name, on, isPromoted, now()),
-                node.EventsAfter(0), null)
-                .ConfigureAwait(false);
+                node.EventsAfter(0), null);
             return;
         }
 
         var moment = DateTimeOffset.FromUnixTimeMilliseconds(at.Value);
-        var then = await PastState.At(node, moment, context.RequestAborted).ConfigureAwait(false);
+        var then = await PastState.At(node, moment, context.RequestAborted);
         if (then.Cib is not { } cib)
         {
-            await ApiServer.Refuse(context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject, then.Trouble)
-                .ConfigureAwait(false);
+            await ApiServer.Refuse(context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject, then.Trouble);
             return;
         }
 
         var text = ReplyTime.Of(moment);
         var events = await new EventFilter(null, null, null, null, moment - s_before)
-            .Find(node, 0, context.RequestAborted).ConfigureAwait(false);
+            .Find(node, 0, context.RequestAborted);
         await Write(
             context, FileWhyView.ViewOf(cib), PolicyEngine.Plan(cib, moment.ToUnixTimeSeconds()),
             new Question(name, on, isPromoted, moment.ToUnixTimeSeconds()),
-            [.. events.Events.Where(item => string.CompareOrdinal(item.At, text) <= 0)], text).ConfigureAwait(false);
+            [.. events.Events.Where(item => string.CompareOrdinal(item.At, text) <= 0)], text);
     }
 
     private static Task Write(

@@ -40,7 +40,7 @@ internal sealed class Doorkeeper(IAccounts accounts, int ownUserId, AccessLog? l
         {
             await Refuse(connection, peer, 403, "Forbidden", ExitCode.NotPermitted,
                 $"{peer?.Principal(accounts) ?? "nobody known"} may not use this node: "
-                + $"be root or a member of the group {PeerCredentials.ClientGroup}").ConfigureAwait(false);
+                + $"be root or a member of the group {PeerCredentials.ClientGroup}");
             return;
         }
 
@@ -48,7 +48,7 @@ internal sealed class Doorkeeper(IAccounts accounts, int ownUserId, AccessLog? l
         {
             await Refuse(connection, peer, 503, "Service Unavailable", ExitCode.Unreachable,
                 $"{peer.Principal(accounts)} has {ApiLimits.MaxConnectionsOfUser} connections open already; "
-                + "close some, and try again").ConfigureAwait(false);
+                + "close some, and try again");
             return;
         }
 
@@ -59,7 +59,7 @@ internal sealed class Doorkeeper(IAccounts accounts, int ownUserId, AccessLog? l
             connection.Items[SocketItem] = connection.LocalEndPoint?.ToString();
             connection.Items[RoleItem] = (Configuration configuration) =>
                 AccessRoles.Of(configuration, peer, ownUserId, accounts);
-            await next(connection).ConfigureAwait(false);
+            await next(connection);
         }
         finally
         {
@@ -101,8 +101,8 @@ internal sealed class Doorkeeper(IAccounts accounts, int ownUserId, AccessLog? l
             new ErrorReply { Code = code, Text = text }, ReplyJson.Default.ErrorReply);
         var head = $"HTTP/1.1 {status} {word}\r\nContent-Type: application/json\r\nConnection: close\r\n"
             + $"Content-Length: {body.Length}\r\n\r\n";
-        await connection.Transport.Output.WriteAsync(Encoding.ASCII.GetBytes(head)).ConfigureAwait(false);
-        await connection.Transport.Output.WriteAsync(body).ConfigureAwait(false);
-        await connection.Transport.Output.CompleteAsync().ConfigureAwait(false);
+        await connection.Transport.Output.WriteAsync(Encoding.ASCII.GetBytes(head));
+        await connection.Transport.Output.WriteAsync(body);
+        await connection.Transport.Output.CompleteAsync();
     }
 }

@@ -34,7 +34,7 @@ internal sealed record EventFilter(
                     IsWanted = item => item is PastEvent kept && Passes(PastEvents.Of(kept)),
                     Max = EventLog.Limit - found.Count,
                 },
-                cancel).ConfigureAwait(false);
+                cancel);
         IReadOnlyList<EventReply> all = [.. before.Items.OfType<PastEvent>().Select(PastEvents.Of), .. found];
         return new EventsReply
         {

@@ -29,13 +29,12 @@ internal static class AgentInspection
 
         var primitives = Primitives(configuration).Where(primitive =>
             primitive.Agent is { } agent && !FencingDevices.IsWatchdog(agent)).ToList();
-        var known = await Ask(primitives, settings, cancel).ConfigureAwait(false);
+        var known = await Ask(primitives, settings, cancel);
         var secrets = settings.OpenSecrets();
         var found = primitives
             .SelectMany(primitive => Judge(primitive, known[primitive.Agent!]).Concat(Missing(primitive, secrets)))
             .ToList();
-        found.AddRange(await Hosts(configuration, primitives, secrets, settings.Name, cancel)
-            .ConfigureAwait(false));
+        found.AddRange(await Hosts(configuration, primitives, secrets, settings.Name, cancel));
         found.AddRange(MissingAlerts(configuration, settings.Name));
         found.AddRange(HostWatchdog.Missing(configuration, settings));
         var isWrong = found.Any(item => item.Severity == Severity.Error);
@@ -73,7 +72,7 @@ internal static class AgentInspection
             }
 
             var at = new Position(primitive.Origin.File ?? "", primitive.Origin.Line, primitive.Origin.Column);
-            foreach (var finding in await inspect(resolved, nodes, cancel).ConfigureAwait(false))
+            foreach (var finding in await inspect(resolved, nodes, cancel))
             {
                 diagnostics.Warning(finding.Code, at, $"'{primitive.Id}' on {self}: {finding.Text}", finding.Fix);
             }
@@ -114,7 +113,7 @@ internal static class AgentInspection
         foreach (var chunk in primitives.Select(primitive => primitive.Agent!).Distinct().Chunk(AtOnce))
         {
             var answers = await Task.WhenAll(chunk.Select(agent =>
-                descriptions.Of(agent, AgentDescriptions.DefaultTimeout, cancel))).ConfigureAwait(false);
+                descriptions.Of(agent, AgentDescriptions.DefaultTimeout, cancel)));
             foreach (var (agent, answer) in chunk.Zip(answers))
             {
                 known[agent] = answer;

@@ -26,7 +26,7 @@ internal static class AlertCommands
     private static async Task<int> Test(Invocation call, string? name, CancellationToken cancel)
     {
         using var client = call.Connect();
-        var (state, cib, error) = await client.ReadCib(cancel).ConfigureAwait(false);
+        var (state, cib, error) = await client.ReadCib(cancel);
         if (state is null || cib is null)
         {
             return call.Fail(error!);
@@ -51,8 +51,7 @@ internal static class AlertCommands
 
         using var receivers = new AlertReceivers(settings.OpenSecrets(), call.Error.WriteLine);
         var reply = await Tell(
-            receivers, alerts.Where(alert => name is null || alert.Id == name), cib, state.Node, cancel)
-            .ConfigureAwait(false);
+            receivers, alerts.Where(alert => name is null || alert.Id == name), cib, state.Node, cancel);
         call.Print(reply, ReplyJson.Default.AlertTestReply, TextOf);
         return reply.Results.All(result => result.Trouble.Length == 0) ? ExitCode.Ok : ExitCode.Failed;
     }
@@ -68,10 +67,10 @@ internal static class AlertCommands
         {
             var answer = await receiver.Tell(
                 AlertNotice.Of(alert, recipient, new AlertEntry(0, happened, now, now.ToUnixTimeSeconds()), cib),
-                cancel).ConfigureAwait(false);
+                cancel);
             return new AlertTestResultReply(alert.Id, recipient, answer.Trouble);
         }));
-        return new AlertTestReply { From = node, Results = await Task.WhenAll(calls).ConfigureAwait(false) };
+        return new AlertTestReply { From = node, Results = await Task.WhenAll(calls) };
     }
 
     private static string TextOf(AlertTestReply reply) => string.Concat(reply.Results.Select(result =>

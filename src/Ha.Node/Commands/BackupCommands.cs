@@ -36,7 +36,7 @@ internal static class BackupCommands
             }
 
             using var client = call.Connect();
-            var (state, cib, error) = await client.ReadCib(cancel).ConfigureAwait(false);
+            var (state, cib, error) = await client.ReadCib(cancel);
             if (state is null || cib is null)
             {
                 return call.Fail(error!);
@@ -99,8 +99,7 @@ internal static class BackupCommands
                 ? PutBack(call, files, parsed.GetValue(flags.Yes), parsed.GetValue(flags.DryRun))
                 : await ChangeRun.Submit(
                     parsed, flags, cancel, null, static _ => null,
-                    (reason, _) => change! with { Reason = reason.Length > 0 ? reason : $"from the backup {Path.GetFileName(path)}" })
-                    .ConfigureAwait(false);
+                    (reason, _) => change! with { Reason = reason.Length > 0 ? reason : $"from the backup {Path.GetFileName(path)}" });
         });
         return command;
     }

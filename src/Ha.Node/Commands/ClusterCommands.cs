@@ -120,8 +120,7 @@ internal static class ClusterCommands
                 LastId = (uint)read.Count,
                 Nodes = read.Select((node, index) => node.Node! with { Id = (uint)index + 1 }).ToValueList(),
             };
-            return await Make(call, settings, parsed.GetValue(config) ?? NodeFile.DefaultPath, list, cancel)
-                .ConfigureAwait(false);
+            return await Make(call, settings, parsed.GetValue(config) ?? NodeFile.DefaultPath, list, cancel);
         });
         return command;
     }
@@ -130,7 +129,7 @@ internal static class ClusterCommands
     // indicates a test setup, for which the service is not started.
     private static async Task<string> Begin(Invocation call, string config, CancellationToken cancel)
     {
-        if (config != NodeFile.DefaultPath || !await UnitStart.Begin(cancel).ConfigureAwait(false))
+        if (config != NodeFile.DefaultPath || !await UnitStart.Begin(cancel))
         {
             return $"next here: {UnitStart.ByHand}";
         }
@@ -139,8 +138,8 @@ internal static class ClusterCommands
         using var timer = new PeriodicTimer(s_interval);
         for (var tries = 0; tries < MostTries; tries++)
         {
-            await timer.WaitForNextTickAsync(cancel).ConfigureAwait(false);
-            var answer = await client.Get("v1/status", ReplyJson.Default.StatusReply, cancel).ConfigureAwait(false);
+            await timer.WaitForNextTickAsync(cancel);
+            var answer = await client.Get("v1/status", ReplyJson.Default.StatusReply, cancel);
             if (answer.Value is not null)
             {
                 return "ha runs, and begins at each boot";
@@ -171,7 +170,7 @@ internal static class ClusterCommands
             return call.Fail(ExitCode.Refused, error);
         }
 
-        call.Note($"this host is {here.Name} of a cluster of {list.Nodes.Count}; {await Begin(call, config, cancel).ConfigureAwait(false)}");
+        call.Note($"this host is {here.Name} of a cluster of {list.Nodes.Count}; {await Begin(call, config, cancel)}");
         return Invite(call, settings, list, here, list.Nodes.Where(node => node != here));
     }
 
@@ -205,13 +204,13 @@ internal static class ClusterCommands
                 return Keep(settings, path, token.Node, gift.Nodes, gift.Key);
             }
 
-            error = error.Length > 0 ? error : await JoinCall.Ask(token, Take, cancel).ConfigureAwait(false);
+            error = error.Length > 0 ? error : await JoinCall.Ask(token, Take, cancel);
             if (error.Length > 0)
             {
                 return call.Fail(ExitCode.Refused, error);
             }
 
-            call.Note($"this host is {token.Node} now; {await Begin(call, path, cancel).ConfigureAwait(false)}");
+            call.Note($"this host is {token.Node} now; {await Begin(call, path, cancel)}");
             return Tell(call, joined, []);
         });
         return command;

@@ -90,8 +90,7 @@ internal static class FenceCommands
             var test = new FenceTest(
                 new FenceAgents(settings.FenceFolder, settings.OpenSecrets()),
                 new AgentDescriptions(settings.OcfRoot, settings.FenceFolder, settings.InitFolder, settings.RunFolder));
-            var reply = await test.Run(found.Cib.Configuration, only, found.Self, found.Online, cancel)
-                .ConfigureAwait(false);
+            var reply = await test.Run(found.Cib.Configuration, only, found.Self, found.Online, cancel);
             call.Print(reply, ReplyJson.Default.FenceTestReply, FenceText.Test);
             return reply.Good ? ExitCode.Ok : ExitCode.Failed;
         }));
@@ -105,12 +104,12 @@ internal static class FenceCommands
         var call = CommandRoot.InvocationOf(parsed);
         var (found, code) = file is not null && parsed.GetValue(file) is { } path
             ? InFile(call, path)
-            : await InCluster(call, cancel).ConfigureAwait(false);
+            : await InCluster(call, cancel);
         var only = parsed.GetValue(node);
         return found is null ? code
             : only is not null && CibNames.UnknownNode(found.Cib, only) is { } mistake
             ? call.Fail(ExitCode.NoSuchObject, mistake)
-            : await work(call, found, only).ConfigureAwait(false);
+            : await work(call, found, only);
     }
 
     private static (Found? Found, int Code) InFile(Invocation call, string path)
@@ -133,13 +132,13 @@ internal static class FenceCommands
     private static async Task<(Found? Found, int Code)> InCluster(Invocation call, CancellationToken cancel)
     {
         using var client = call.Connect();
-        var (state, cib, error) = await client.ReadCib(cancel).ConfigureAwait(false);
+        var (state, cib, error) = await client.ReadCib(cancel);
         if (state is null || cib is null)
         {
             return (null, call.Fail(error!));
         }
 
-        var status = await client.Get("v1/status", ReplyJson.Default.StatusReply, cancel).ConfigureAwait(false);
+        var status = await client.Get("v1/status", ReplyJson.Default.StatusReply, cancel);
         var online = status.Value?.Nodes.Where(node => node.State is "online" or "drained" or "maintenance")
             .Select(node => node.Name).ToList() ?? [];
         return (new Found(cib, state.Node, online), ExitCode.Ok);

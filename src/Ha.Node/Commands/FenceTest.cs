@@ -38,7 +38,7 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
         {
             var answers = await Task.WhenAll(chunk.Select(device => Ask(
                 device, [.. nodes.Where(name => uses[name].Any(attempt => attempt.Any(one => one.Id == device.Id)))],
-                cancel))).ConfigureAwait(false);
+                cancel)));
             probes.AddRange(answers.SelectMany(answer => answer));
         }
 
@@ -60,15 +60,14 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
                 device, node, "unasked", TimeSpan.Zero, "nothing is switched: its own watchdog restarts it when it is lost"))];
         }
 
-        var probes = new List<FenceProbeReply> { await Ask(device, "monitor", "", cancel).ConfigureAwait(false) };
-        var description = await descriptions.Of(device.Agent!, AgentDescriptions.DefaultTimeout, cancel)
-            .ConfigureAwait(false);
+        var probes = new List<FenceProbeReply> { await Ask(device, "monitor", "", cancel) };
+        var description = await descriptions.Of(device.Agent!, AgentDescriptions.DefaultTimeout, cancel);
         var canSay = description is not AgentDescription.Known { Metadata.Actions: { IsEmpty: false } actions }
             || actions.Any(action => action.Name == "status");
         foreach (var node in nodes)
         {
             probes.Add(canSay
-                ? await Ask(device, "status", node, cancel).ConfigureAwait(false)
+                ? await Ask(device, "status", node, cancel)
                 : Reply(device, node, "unasked", TimeSpan.Zero, "its agent cannot say whether a node is on"));
         }
 
@@ -88,7 +87,7 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
                 Parameters = parameters,
                 Timeout = FencingDevices.TimeoutOf(action, parameters, s_timeout),
             },
-            cancel).ConfigureAwait(false);
+            cancel);
         var state = !result.Succeeded ? "failed" : node.Length == 0 ? "ok" : result.Text == "off" ? "off" : "on";
         return Reply(device, node, state, result.Took, result.Text);
     }

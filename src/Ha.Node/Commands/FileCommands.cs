@@ -73,7 +73,7 @@ internal static class FileCommands
 
             if (!parsed.GetValue(noAgents))
             {
-                read = await AgentInspection.Of(read, new NodeSettings(), cancel).ConfigureAwait(false);
+                read = await AgentInspection.Of(read, new NodeSettings(), cancel);
             }
 
             Report(call, path, read, always: true);
@@ -107,14 +107,14 @@ internal static class FileCommands
             var call = CommandRoot.InvocationOf(parsed);
             var path = parsed.GetValue(file) ?? DefaultFile;
             var input = ClusterFileInput.Read(path, parsed.GetValue(allow), call.Root.Agents);
-            var (code, read) = await Load(call, path, input, agents: false, cancel).ConfigureAwait(false);
+            var (code, read) = await Load(call, path, input, agents: false, cancel);
             if (read?.Configuration is not { } configuration)
             {
                 return code;
             }
 
             using var client = call.Connect();
-            var (_, cib, error) = await client.ReadCib(cancel).ConfigureAwait(false);
+            var (_, cib, error) = await client.ReadCib(cancel);
             if (cib is null)
             {
                 return call.Fail(error!);
@@ -156,14 +156,14 @@ internal static class FileCommands
             var call = CommandRoot.InvocationOf(parsed);
             var path = parsed.GetValue(file) ?? DefaultFile;
             var input = ClusterFileInput.Read(path, parsed.GetValue(allow), call.Root.Agents);
-            var (code, read) = await Load(call, path, input, !parsed.GetValue(noAgents), cancel).ConfigureAwait(false);
+            var (code, read) = await Load(call, path, input, !parsed.GetValue(noAgents), cancel);
             if (read?.Configuration is not { } configuration)
             {
                 return code;
             }
 
             using var client = call.ConnectForChange();
-            var (state, cib, error) = await client.ReadCib(cancel).ConfigureAwait(false);
+            var (state, cib, error) = await client.ReadCib(cancel);
             if (state is null || cib is null)
             {
                 return call.Fail(error!);
@@ -179,7 +179,7 @@ internal static class FileCommands
             if (!parsed.GetValue(flags.DryRun))
             {
                 return await ChangeRun.Send(call, client, parsed, flags, state, cib, change, null, now,
-                    cancel).ConfigureAwait(false);
+                    cancel);
             }
 
             var preview = PreviewView.Of(cib, change, now);
@@ -206,7 +206,7 @@ internal static class FileCommands
 
         if (agents)
         {
-            read = await AgentInspection.Of(read, new NodeSettings(), cancel).ConfigureAwait(false);
+            read = await AgentInspection.Of(read, new NodeSettings(), cancel);
         }
 
         if (read.HasErrors || read.Diagnostics.Count > 0)

@@ -111,7 +111,7 @@ internal static class MembershipCommands
         }
 
         using var client = call.Connect();
-        var answer = await client.Get("v1/status", ReplyJson.Default.StatusReply, cancel).ConfigureAwait(false);
+        var answer = await client.Get("v1/status", ReplyJson.Default.StatusReply, cancel);
         return answer.Value is { } status ? change(call, settings, list, here, status)
             : call.Fail(answer.Error ?? new ErrorReply { Code = ExitCode.Failed, Text = "the node does not answer" });
     }

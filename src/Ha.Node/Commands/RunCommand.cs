@@ -43,7 +43,7 @@ internal static class RunCommand
                 Debug = parsed.GetValue(debug) || file.Debug,
                 Socket = call.IsSocketGiven ? call.Socket : file.Socket,
             };
-            return await Run(call, settings).ConfigureAwait(false);
+            return await Run(call, settings);
         });
         root.Add(command);
     }
@@ -77,8 +77,8 @@ internal static class RunCommand
             await using var host = new NodeHost(settings);
             using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, context => Leave(context, host));
             using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, context => Leave(context, host));
-            await host.Start(CancellationToken.None).ConfigureAwait(false);
-            return await host.End.ConfigureAwait(false);
+            await host.Start(CancellationToken.None);
+            return await host.End;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or SocketException)
         {

@@ -72,7 +72,7 @@ internal static class WebCommand
     private static async Task<int> Serve(Invocation call, int port, bool staysHere, CancellationToken cancel)
     {
         using var client = call.ConnectForWait();
-        var who = await client.Get("v1/access", ReplyJson.Default.AccessReply, cancel).ConfigureAwait(false);
+        var who = await client.Get("v1/access", ReplyJson.Default.AccessReply, cancel);
         if (who.Value is not { } access)
         {
             return call.Fail(who.Error!);
@@ -82,7 +82,7 @@ internal static class WebCommand
         OnceEntrance entrance;
         try
         {
-            (app, entrance) = await PageApp.StartHere(client, port, TimeProvider.System, cancel).ConfigureAwait(false);
+            (app, entrance) = await PageApp.StartHere(client, port, TimeProvider.System, cancel);
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
@@ -107,7 +107,7 @@ internal static class WebCommand
             Open(entrance.Address);
         }
 
-        await app.WaitForShutdownAsync(cancel).ConfigureAwait(false);
+        await app.WaitForShutdownAsync(cancel);
         return ExitCode.Ok;
     }
 

@@ -16,15 +16,14 @@ internal sealed record PastState(Cib? Cib, string Trouble)
     public static async Task<PastState> At(INodeGateway node, DateTimeOffset moment, CancellationToken cancel)
     {
         var found = await node.Past(
-            PastStreams.Steps, new HistoryQuery { Max = 1, IsWanted = item => item.At <= moment }, cancel)
-            .ConfigureAwait(false);
+            PastStreams.Steps, new HistoryQuery { Max = 1, IsWanted = item => item.At <= moment }, cancel);
         var below = found.Items is [var latest] ? latest.Number + 1 : 0;
         if (below > 0)
         {
             found = await node.Past(
                 PastStreams.Steps,
                 new HistoryQuery { Max = 1, Below = below, IsWanted = item => item is PastStep { IsWhole: true } },
-                cancel).ConfigureAwait(false);
+                cancel);
         }
 
         if (found.Items is not [PastStep { IsWhole: true } whole])
@@ -36,8 +35,7 @@ internal sealed record PastState(Cib? Cib, string Trouble)
         }
 
         var changes = await node.Past(
-            PastStreams.Steps, new HistoryQuery { Max = int.MaxValue, Above = whole.Number, Below = below }, cancel)
-            .ConfigureAwait(false);
+            PastStreams.Steps, new HistoryQuery { Max = int.MaxValue, Above = whole.Number, Below = below }, cancel);
         return changes.Trouble.Length > 0
             ? new PastState(null, changes.Trouble)
             : Play(whole, changes.Items.OfType<PastStep>());

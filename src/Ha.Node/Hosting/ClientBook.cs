@@ -157,7 +157,7 @@ internal sealed class ClientBook : IDisposable
             var before = 0;
             foreach (var after in s_nudgesMs)
             {
-                await Task.Delay(TimeSpan.FromMilliseconds(after - before), _time, _end.Token).ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromMilliseconds(after - before), _time, _end.Token);
                 before = after;
                 foreach (var client in clients)
                 {

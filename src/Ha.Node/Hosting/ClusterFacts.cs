@@ -55,7 +55,7 @@ internal sealed class ClusterFacts(INodeGateway node) : IClusterFacts
     public Task NextChange(CancellationToken cancel) => node.NextChange(cancel);
 
     private async Task<string> Change(CibChange change, CancellationToken cancel) =>
-        await node.Propose(change, Self, s_deadline, cancel).ConfigureAwait(false) switch
+        await node.Propose(change, Self, s_deadline, cancel) switch
         {
             ChangeOutcome.Ok => "",
             ChangeOutcome.Fail fail => fail.Reason,

@@ -54,7 +54,7 @@ internal sealed class ComingStarts(ResourceGroups groups, Func<ReplicaView> view
         for (var seen = -1L; seen != latest.CommitIndex; latest = view())
         {
             seen = latest.CommitIndex;
-            await Task.Delay(s_lull, TimeProvider.System).ConfigureAwait(false);
+            await Task.Delay(s_lull, TimeProvider.System);
         }
 
         if (latest.IsActive && latest.Cib.Status.Nodes.Sum(node => node.History.Count) <= LargestPlan)

@@ -183,7 +183,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
             Logging.GetLogger(_system.EventStream, "api").Write, TimeProvider.System);
         _ = _engine?.Keep(IsWithoutEngine, s_engineInterval, text => _log.Warning(text), _end.Task);
         var routes = new ApiRoutes(this, access, _plans, _metrics);
-        _api = await ApiServer.Start(_settings.Socket, routes, Doorkeeper.OfHost(access), cancel).ConfigureAwait(false);
+        _api = await ApiServer.Start(_settings.Socket, routes, Doorkeeper.OfHost(access), cancel);
         _metrics?.Open(_settings.Metrics, new PageCertificate(_settings, TimeProvider.System), Tell);
         _page = _settings.Page.Listen is null
             ? null : new PageServer(_settings, routes, access, TimeProvider.System, Tell);
@@ -195,7 +195,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     {
         // A second signal exits without waiting for resources to move.
         var keepsResources = Interlocked.Exchange(ref _wasAsked, true) || await OwnUnit.Job(
-            _settings.RunFolder, _engine is null ? null : EngineUnit).ConfigureAwait(false) == OwnUnitJob.Restart;
+            _settings.RunFolder, _engine is null ? null : EngineUnit) == OwnUnitJob.Restart;
         _log.Info(keepsResources
             ? "the program is started anew: what runs here goes on"
             : "the node is stopping: what runs here goes elsewhere first");
@@ -225,8 +225,8 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         try
         {
             var answer = await _node.Ask<ChangeAnswer>(
-                new ReplicaMessage.Propose(id, principal, change, deadline), deadline + TimeSpan.FromSeconds(1), cancel)
-                .ConfigureAwait(false);
+                new ReplicaMessage.Propose(id, principal, change, deadline), deadline + TimeSpan.FromSeconds(1),
+                cancel);
             return answer.Outcome;
         }
         catch (AskTimeoutException)
@@ -248,23 +248,23 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     public async Task<HistoryAnswer> Past(string stream, HistoryQuery query, CancellationToken cancel)
     {
         var kept = _history is null
-            ? new HistoryAnswer([], "") : await _history.Read(stream, query, cancel).ConfigureAwait(false);
+            ? new HistoryAnswer([], "") : await _history.Read(stream, query, cancel);
         return stream == PastStreams.Revisions ? _revisions.With(kept, query) : kept;
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _freed.DisposeAsync().ConfigureAwait(false);
-        await CoordinatedShutdown.Get(_system).Run(CoordinatedShutdown.ClrExitReason.Instance).ConfigureAwait(false);
+        await _freed.DisposeAsync();
+        await CoordinatedShutdown.Get(_system).Run(CoordinatedShutdown.ClrExitReason.Instance);
         if (_page is not null)
         {
-            await _page.DisposeAsync().ConfigureAwait(false);
+            await _page.DisposeAsync();
         }
 
         if (_metrics is not null)
         {
-            await _metrics.DisposeAsync().ConfigureAwait(false);
+            await _metrics.DisposeAsync();
         }
 
         _exchange?.Dispose();
@@ -290,7 +290,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         {
             if (_api is not null)
             {
-                await _api.DisposeAsync().ConfigureAwait(false);
+                await _api.DisposeAsync();
             }
 
             return Done.Instance;
@@ -321,7 +321,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
 
     private async Task ExitWithActors()
     {
-        await _node.WatchAsync().ConfigureAwait(false);
+        await _node.WatchAsync();
         if (!_end.Task.IsCompleted)
         {
             Exit("its actors are gone");
@@ -336,8 +336,8 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     private static async Task Forever(CancellationToken cancel)
     {
         var never = new TaskCompletionSource();
-        await using var registration = cancel.Register(() => never.TrySetResult()).ConfigureAwait(false);
-        await never.Task.ConfigureAwait(false);
+        await using var registration = cancel.Register(() => never.TrySetResult());
+        await never.Task;
     }
 
     // Agents do not inherit the daemon's environment, so pass on what they and the agent tools need.
@@ -455,7 +455,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
 
     private async Task SayBuild(CibChange change)
     {
-        await Propose(change, _settings.Name, s_statusTimeout, CancellationToken.None).ConfigureAwait(false);
+        await Propose(change, _settings.Name, s_statusTimeout, CancellationToken.None);
         Volatile.Write(ref _saysBuild, false);
     }
 
@@ -478,7 +478,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
 
         if (ending.IsClean)
         {
-            await _alerts.Leave().ConfigureAwait(false);
+            await _alerts.Leave();
         }
 
         _end.TrySetResult(ending.IsClean ? 0 : 1);
@@ -492,7 +492,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         while (!limit.IsCancellationRequested && View.Cib.Status.Fencing.Any(record =>
             record.Target == _settings.Name && record is { State: FencingState.Pending, Action: not "on" }))
         {
-            await Task.WhenAny(NextChange(limit.Token), Forever(limit.Token)).ConfigureAwait(false);
+            await Task.WhenAny(NextChange(limit.Token), Forever(limit.Token));
         }
 
         _end.TrySetResult(1);

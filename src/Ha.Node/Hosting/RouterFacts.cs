@@ -106,10 +106,10 @@ internal sealed class RouterFacts : IRouterFacts, IDisposable
                             .TrySetResult();
                     }
 
-                    await Task.Delay(s_orderInterval, _time, end).ConfigureAwait(false);
+                    await Task.Delay(s_orderInterval, _time, end);
                 }
 
-                await change.ConfigureAwait(false);
+                await change;
             }
             catch (OperationCanceledException)
             {
@@ -119,7 +119,7 @@ internal sealed class RouterFacts : IRouterFacts, IDisposable
     }
 
     private async Task<string> Change(CibChange change, CancellationToken cancel) =>
-        await _node.Propose(change, Self, s_deadline, cancel).ConfigureAwait(false) switch
+        await _node.Propose(change, Self, s_deadline, cancel) switch
         {
             ChangeOutcome.Ok => "",
             ChangeOutcome.Fail fail => fail.Reason,

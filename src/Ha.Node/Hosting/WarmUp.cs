@@ -25,7 +25,7 @@ internal sealed class WarmUp(Func<ReplicaView> view, Func<long> now)
 
     private async Task Play()
     {
-        await Task.Delay(s_delay, TimeProvider.System).ConfigureAwait(false);
+        await Task.Delay(s_delay, TimeProvider.System);
         PaperTakeover.Play(view(), now());
     }
 }

@@ -81,9 +81,9 @@ internal sealed class MetricsDesk : IAsyncDisposable
             var page = format == ExporterFormat ? _exporterPage : _ownPage;
             if (page.Bytes.Length == 0 || _time.GetElapsedTime(page.MadeAt) >= s_freshness)
             {
-                var board = page == _ownPage ? await Measure(cancel).ConfigureAwait(false) : ExporterSamples.Of(
-                    _node.View, _plans.Of(_node.View, Seconds), await ConfiguredAt(cancel).ConfigureAwait(false));
-                page.Bytes = await page.Text.Of(board, ClusterName).ConfigureAwait(false);
+                var board = page == _ownPage ? await Measure(cancel) : ExporterSamples.Of(
+                    _node.View, _plans.Of(_node.View, Seconds), await ConfiguredAt(cancel));
+                page.Bytes = await page.Text.Of(board, ClusterName);
                 page.MadeAt = _time.GetTimestamp();
             }
 
@@ -117,7 +117,7 @@ internal sealed class MetricsDesk : IAsyncDisposable
     {
         foreach (var way in _ways)
         {
-            await way.DisposeAsync().ConfigureAwait(false);
+            await way.DisposeAsync();
         }
 
         _ownPage.Text.Dispose();
@@ -131,10 +131,10 @@ internal sealed class MetricsDesk : IAsyncDisposable
 
     private async Task<T> InTurn<T>(Func<Task<T>> work, CancellationToken cancel)
     {
-        await _turn.WaitAsync(cancel).ConfigureAwait(false);
+        await _turn.WaitAsync(cancel);
         try
         {
-            return await work().ConfigureAwait(false);
+            return await work();
         }
         finally
         {
@@ -152,7 +152,7 @@ internal sealed class MetricsDesk : IAsyncDisposable
         if (view.IsActive)
         {
             _tally.AddTo(board, view.Cib, plan.IsSettled, now);
-            if (await ConfiguredAt(cancel).ConfigureAwait(false) is { } at)
+            if (await ConfiguredAt(cancel) is { } at)
             {
                 board.Add(ClusterMetrics.ConfigurationChanged, at.ToUnixTimeSeconds());
             }
@@ -166,7 +166,7 @@ internal sealed class MetricsDesk : IAsyncDisposable
             board.Add(ClusterMetrics.AlertsWaiting, alert.Waiting, id, by);
         }
 
-        await _routers.AddTo(board, view.Self, cancel).ConfigureAwait(false);
+        await _routers.AddTo(board, view.Self, cancel);
         board.Add(ClusterMetrics.Build, 1, ("node", view.Self), ("version", NodeBuild.Version));
         using var program = Process.GetCurrentProcess();
         board.Add(ClusterMetrics.Memory, program.WorkingSet64, ("node", view.Self));
@@ -183,8 +183,7 @@ internal sealed class MetricsDesk : IAsyncDisposable
         if (revision > 0 && _configured?.Revision != revision)
         {
             var found = await _node.Past(
-                PastStreams.Revisions, new HistoryQuery { Max = 1, Above = revision - 1 }, cancel)
-                .ConfigureAwait(false);
+                PastStreams.Revisions, new HistoryQuery { Max = 1, Above = revision - 1 }, cancel);
             _configured = found.Items is [var last] ? (revision, last.At) : null;
         }
 

@@ -43,8 +43,8 @@ internal sealed class MetricsPush : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _end.CancelAsync().ConfigureAwait(false);
-        await _work.ConfigureAwait(false);
+        await _end.CancelAsync();
+        await _work;
         _export.Dispose();
         _end.Dispose();
     }
@@ -56,7 +56,7 @@ internal sealed class MetricsPush : IAsyncDisposable
         {
             while (true)
             {
-                var board = await desk.Board(_end.Token).ConfigureAwait(false);
+                var board = await desk.Board(_end.Token);
                 var isSent = _export.For(board, desk.ClusterName).ForceFlush((int)s_timeout.TotalMilliseconds);
                 if (isSent == hasFailed)
                 {
@@ -66,7 +66,7 @@ internal sealed class MetricsPush : IAsyncDisposable
                         : $"{settings.Collector} does not take metrics; they are sent again every {settings.Interval.TotalSeconds:0} s");
                 }
 
-                await Task.Delay(settings.Interval, time, _end.Token).ConfigureAwait(false);
+                await Task.Delay(settings.Interval, time, _end.Token);
             }
         }
         catch (OperationCanceledException)

@@ -43,21 +43,21 @@ internal sealed class MetricsServer : IAsyncDisposable
             await ApiServer.Refuse(
                 context, StatusCodes.Status400BadRequest, ExitCode.Usage,
                 query.Error.Length > 0 ? query.Error
-                    : $"format is '{UserText.Printable(format)}'; write {MetricsDesk.ExporterFormat}, or leave it out").ConfigureAwait(false);
+                    : $"format is '{UserText.Printable(format)}'; write {MetricsDesk.ExporterFormat}, or leave it out");
             return;
         }
 
-        var text = await desk.Text(format, context.RequestAborted).ConfigureAwait(false);
+        var text = await desk.Text(format, context.RequestAborted);
         context.Response.ContentType = PrometheusText.ContentType;
         context.Response.ContentLength = text.Length;
-        await context.Response.Body.WriteAsync(text, context.RequestAborted).ConfigureAwait(false);
+        await context.Response.Body.WriteAsync(text, context.RequestAborted);
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _end.CancelAsync().ConfigureAwait(false);
-        await _work.ConfigureAwait(false);
+        await _end.CancelAsync();
+        await _work;
         _end.Dispose();
     }
 
@@ -75,9 +75,9 @@ internal sealed class MetricsServer : IAsyncDisposable
                 {
                     certificate?.Prepare();
                     certificate?.Current();
-                    await app.StartAsync(_end.Token).ConfigureAwait(false);
+                    await app.StartAsync(_end.Token);
                     log(false, $"metrics can be read at http{(certificate is null ? "" : "s")}://{settings.Listen}/metrics");
-                    await Task.Delay(Timeout.InfiniteTimeSpan, time, _end.Token).ConfigureAwait(false);
+                    await Task.Delay(Timeout.InfiniteTimeSpan, time, _end.Token);
                 }
                 catch (Exception e) when (e is IOException or CryptographicException or UnauthorizedAccessException)
                 {
@@ -87,7 +87,7 @@ internal sealed class MetricsServer : IAsyncDisposable
                     }
 
                     hasFailed = true;
-                    await Task.Delay(s_retryInterval, time, _end.Token).ConfigureAwait(false);
+                    await Task.Delay(s_retryInterval, time, _end.Token);
                 }
             }
         }

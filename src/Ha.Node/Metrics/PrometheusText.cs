@@ -51,7 +51,7 @@ internal sealed class PrometheusText : IDisposable
         context.Request.Method = HttpMethods.Get;
         context.Request.Path = Path;
         context.Response.Body = text;
-        await _write(context).ConfigureAwait(false);
+        await _write(context);
         Must.Hold(context.Response.StatusCode == StatusCodes.Status200OK);
         return text.ToArray();
     }

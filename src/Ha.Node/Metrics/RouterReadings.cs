@@ -31,7 +31,7 @@ internal sealed class RouterReadings(string folder, string single) : IDisposable
             line?.Dispose();
         }
 
-        foreach (var reply in await Task.WhenAll(sockets.Select(socket => Ask(socket, cancel))).ConfigureAwait(false))
+        foreach (var reply in await Task.WhenAll(sockets.Select(socket => Ask(socket, cancel))))
         {
             foreach (var router in reply?.Routers ?? [])
             {
@@ -77,7 +77,7 @@ internal sealed class RouterReadings(string folder, string single) : IDisposable
 
     private static async Task<VrrpReply?> Ask(RouterLine line, CancellationToken cancel)
     {
-        var (text, _) = await line.Ask(new VrrpRequest { Do = "show" }, cancel).ConfigureAwait(false);
+        var (text, _) = await line.Ask(new VrrpRequest { Do = "show" }, cancel);
         return text is null ? null : JsonSerializer.Deserialize(text, VrrpJson.Default.VrrpReply);
     }
 }

@@ -31,13 +31,13 @@ internal static class PageApp
             built => built.Run(new PagePassage(node).Pass));
         try
         {
-            await app.StartAsync(cancel).ConfigureAwait(false);
+            await app.StartAsync(cancel);
             entrance.Port = new Uri(app.Urls.First()).Port;
             return (app, entrance);
         }
         catch
         {
-            await app.DisposeAsync().ConfigureAwait(false);
+            await app.DisposeAsync();
             throw;
         }
     }

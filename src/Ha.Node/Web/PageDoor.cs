@@ -45,33 +45,32 @@ internal sealed class PageDoor(IPageEntrance entrance, TimeProvider time, Access
         Guard(context.Response.Headers);
         if (entrance.Stray(request.Host) is { } stray)
         {
-            await ApiServer.Refuse(context, StatusCodes.Status421MisdirectedRequest, ExitCode.NotPermitted, stray)
-                .ConfigureAwait(false);
+            await ApiServer.Refuse(context, StatusCodes.Status421MisdirectedRequest, ExitCode.NotPermitted, stray);
         }
         else if ((HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method))
             && PageFiles.Find(path) is { } file)
         {
-            await PageFiles.Answer(context, file).ConfigureAwait(false);
+            await PageFiles.Answer(context, file);
         }
         else if (!IsFromPage(request))
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status403Forbidden, ExitCode.NotPermitted,
-                $"only the page itself may ask here; programs use the Unix socket, and send {OwnHeader}: 1 if they must").ConfigureAwait(false);
+                $"only the page itself may ask here; programs use the Unix socket, and send {OwnHeader}: 1 if they must");
         }
         else if (path == SessionPath)
         {
-            await Session(context).ConfigureAwait(false);
+            await Session(context);
         }
         else if (!s_open.Any(open => path == open || path.StartsWith(open.TrimEnd('/') + "/", StringComparison.Ordinal)))
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,
-                $"there is no {UserText.Printable(path)} here; there are: {string.Join(", ", s_open)}").ConfigureAwait(false);
+                $"there is no {UserText.Printable(path)} here; there are: {string.Join(", ", s_open)}");
         }
         else
         {
-            await Enter(context, next).ConfigureAwait(false);
+            await Enter(context, next);
         }
     }
 
@@ -97,7 +96,7 @@ internal sealed class PageDoor(IPageEntrance entrance, TimeProvider time, Access
         {
             _sessions.End(id);
             await ApiServer.Refuse(
-                context, StatusCodes.Status401Unauthorized, ExitCode.NotPermitted, entrance.Help).ConfigureAwait(false);
+                context, StatusCodes.Status401Unauthorized, ExitCode.NotPermitted, entrance.Help);
             return;
         }
 
@@ -105,14 +104,14 @@ internal sealed class PageDoor(IPageEntrance entrance, TimeProvider time, Access
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status429TooManyRequests, ExitCode.Unreachable,
-                $"{PageLimits.MaxRequestsOfSession} requests of this browser are under way already; close some of its tabs").ConfigureAwait(false);
+                $"{PageLimits.MaxRequestsOfSession} requests of this browser are under way already; close some of its tabs");
             return;
         }
 
         try
         {
             context.Features.Set<IConnectionItemsFeature>(new GuestItems(session.Guest));
-            await next(context).ConfigureAwait(false);
+            await next(context);
         }
         finally
         {
@@ -148,7 +147,7 @@ internal sealed class PageDoor(IPageEntrance entrance, TimeProvider time, Access
         }
 
         using var reader = new StreamReader(context.Request.Body, Encoding.UTF8);
-        var credential = await reader.ReadToEndAsync(context.RequestAborted).ConfigureAwait(false);
+        var credential = await reader.ReadToEndAsync(context.RequestAborted);
         if (entrance.Take(credential) is { } guest)
         {
             context.Response.Cookies.Append(entrance.Cookie, _sessions.Begin(guest), CookieFor(context.Request));
@@ -157,27 +156,26 @@ internal sealed class PageDoor(IPageEntrance entrance, TimeProvider time, Access
         }
 
         log.Refused("page", $"somebody at {context.Connection.RemoteIpAddress} has no token that is good for the page");
-        if (!await _wrong.WaitAsync(TimeSpan.Zero, context.RequestAborted).ConfigureAwait(false))
+        if (!await _wrong.WaitAsync(TimeSpan.Zero, context.RequestAborted))
         {
             context.Response.Headers.RetryAfter =
                 PageLimits.WrongTokenDelay.TotalSeconds.ToString("0", CultureInfo.InvariantCulture);
             await ApiServer.Refuse(
                 context, StatusCodes.Status429TooManyRequests, ExitCode.NotPermitted,
-                "too many wrong tokens come in; try again in a second").ConfigureAwait(false);
+                "too many wrong tokens come in; try again in a second");
             return;
         }
 
         try
         {
-            await Task.Delay(PageLimits.WrongTokenDelay, time, context.RequestAborted).ConfigureAwait(false);
+            await Task.Delay(PageLimits.WrongTokenDelay, time, context.RequestAborted);
         }
         finally
         {
             _wrong.Release();
         }
 
-        await ApiServer.Refuse(context, StatusCodes.Status401Unauthorized, ExitCode.NotPermitted, entrance.Help)
-            .ConfigureAwait(false);
+        await ApiServer.Refuse(context, StatusCodes.Status401Unauthorized, ExitCode.NotPermitted, entrance.Help);
     }
 
     private static CookieOptions CookieFor(HttpRequest request) => new()

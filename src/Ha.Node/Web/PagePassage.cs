@@ -20,11 +20,10 @@ internal sealed class PagePassage(NodeClient node)
             request.Content.Headers.ContentLength = context.Request.ContentLength;
         }
 
-        var (answer, error) = await node.Pass(request, context.RequestAborted).ConfigureAwait(false);
+        var (answer, error) = await node.Pass(request, context.RequestAborted);
         if (answer is null)
         {
-            await ApiServer.Refuse(context, StatusCodes.Status502BadGateway, error!.Code, error.Text)
-                .ConfigureAwait(false);
+            await ApiServer.Refuse(context, StatusCodes.Status502BadGateway, error!.Code, error.Text);
             return;
         }
 
@@ -32,7 +31,7 @@ internal sealed class PagePassage(NodeClient node)
         {
             context.Response.StatusCode = (int)answer.StatusCode;
             context.Response.ContentType = answer.Content.Headers.ContentType?.ToString();
-            await answer.Content.CopyToAsync(context.Response.Body, context.RequestAborted).ConfigureAwait(false);
+            await answer.Content.CopyToAsync(context.Response.Body, context.RequestAborted);
         }
     }
 }

@@ -29,8 +29,8 @@ internal sealed class PageServer : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _end.CancelAsync().ConfigureAwait(false);
-        await _work.ConfigureAwait(false);
+        await _end.CancelAsync();
+        await _work;
         _end.Dispose();
     }
 
@@ -50,9 +50,9 @@ internal sealed class PageServer : IAsyncDisposable
                 {
                     certificate.Prepare();
                     var fingerprint = certificate.Fingerprint();
-                    await app.StartAsync(_end.Token).ConfigureAwait(false);
+                    await app.StartAsync(_end.Token);
                     log(false, $"the page is at https://{settings.Page.Listen}; its certificate's fingerprint is {fingerprint}");
-                    await Task.Delay(Timeout.InfiniteTimeSpan, time, _end.Token).ConfigureAwait(false);
+                    await Task.Delay(Timeout.InfiniteTimeSpan, time, _end.Token);
                 }
                 catch (Exception e) when (e is IOException or CryptographicException or UnauthorizedAccessException)
                 {
@@ -62,7 +62,7 @@ internal sealed class PageServer : IAsyncDisposable
                     }
 
                     said = e.Message;
-                    await Task.Delay(s_retryInterval, time, _end.Token).ConfigureAwait(false);
+                    await Task.Delay(s_retryInterval, time, _end.Token);
                 }
             }
         }

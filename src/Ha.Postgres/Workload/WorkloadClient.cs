@@ -28,12 +28,11 @@ internal sealed class WorkloadClient(WorkloadDoor door, WorkloadPlan plan, TimeP
         {
             var beganAt = Now;
             var (outcome, values, error) = await Ask(
-                text, [new("writer", writer), new("number", number)], Two, cancel).ConfigureAwait(false);
+                text, [new("writer", writer), new("number", number)], Two, cancel);
             attempts.Add(new WorkloadAttempt(
                 writer, number, beganAt, Now, outcome, values.Item1, values.Item2 > 0, error));
             number += outcome == AttemptOutcome.Acknowledged ? 1 : 0;
-            await Rest(outcome == AttemptOutcome.Acknowledged ? plan.Pause : plan.ReconnectDelay, cancel)
-                .ConfigureAwait(false);
+            await Rest(outcome == AttemptOutcome.Acknowledged ? plan.Pause : plan.ReconnectDelay, cancel);
         }
 
         return attempts;
@@ -52,7 +51,7 @@ internal sealed class WorkloadClient(WorkloadDoor door, WorkloadPlan plan, TimeP
         {
             var beganAt = Now;
             var (outcome, values, _) = await Ask(
-                text, [], reader => (reader.GetInt32(0), reader.GetString(1)), cancel).ConfigureAwait(false);
+                text, [], reader => (reader.GetInt32(0), reader.GetString(1)), cancel);
             if (outcome == AttemptOutcome.Acknowledged)
             {
                 reads.Add(new WorkloadRead(beganAt, Now, values.Item1, ValueMap<int>.Of(values.Item2
@@ -62,7 +61,7 @@ internal sealed class WorkloadClient(WorkloadDoor door, WorkloadPlan plan, TimeP
                         pair[0], int.Parse(pair[1], CultureInfo.InvariantCulture))))));
             }
 
-            await Rest(TimeSpan.FromMilliseconds(10), cancel).ConfigureAwait(false);
+            await Rest(TimeSpan.FromMilliseconds(10), cancel);
         }
 
         return reads;
@@ -82,15 +81,15 @@ internal sealed class WorkloadClient(WorkloadDoor door, WorkloadPlan plan, TimeP
         var isSent = false;
         try
         {
-            _connection ??= await Connect(cancel).ConfigureAwait(false);
+            _connection ??= await Connect(cancel);
             using var limit = new CancellationTokenSource(plan.AttemptTimeout, time);
 
             // An unreachable server would not respond to a cancellation either, so on timeout the query is abandoned.
             var asking = Once();
-            await asking.WaitAsync(limit.Token).ConfigureAwait(false);
+            await asking.WaitAsync(limit.Token);
             return _notice.Length > 0
                 ? (AttemptOutcome.Unknown, default, _notice)
-                : (AttemptOutcome.Acknowledged, await asking.ConfigureAwait(false), "");
+                : (AttemptOutcome.Acknowledged, await asking, "");
         }
         catch (OperationCanceledException)
         {
@@ -122,10 +121,10 @@ internal sealed class WorkloadClient(WorkloadDoor door, WorkloadPlan plan, TimeP
             await using var command = new NpgsqlCommand(text, _connection);
             command.Parameters.AddRange(parameters);
             isSent = true;
-            await using var reader = await command.ExecuteReaderAsync(CancellationToken.None).ConfigureAwait(false);
-            await reader.ReadAsync(CancellationToken.None).ConfigureAwait(false);
+            await using var reader = await command.ExecuteReaderAsync(CancellationToken.None);
+            await reader.ReadAsync(CancellationToken.None);
             var values = read(reader);
-            await reader.NextResultAsync(CancellationToken.None).ConfigureAwait(false);
+            await reader.NextResultAsync(CancellationToken.None);
             return values;
         }
     }
@@ -139,7 +138,7 @@ internal sealed class WorkloadClient(WorkloadDoor door, WorkloadPlan plan, TimeP
         var opening = door.Open(either.Token);
         try
         {
-            var connection = await opening.WaitAsync(either.Token).ConfigureAwait(false);
+            var connection = await opening.WaitAsync(either.Token);
             connection.Notice += (_, told) => _notice = told.Notice.MessageText;
             return connection;
         }
@@ -166,7 +165,7 @@ internal sealed class WorkloadClient(WorkloadDoor door, WorkloadPlan plan, TimeP
     {
         if (pause > TimeSpan.Zero && !cancel.IsCancellationRequested)
         {
-            await Task.Delay(pause, time, CancellationToken.None).ConfigureAwait(false);
+            await Task.Delay(pause, time, CancellationToken.None);
         }
     }
 }

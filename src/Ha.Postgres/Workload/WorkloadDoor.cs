@@ -41,14 +41,14 @@ internal sealed class WorkloadDoor(NpgsqlConnectionStringBuilder connect, Worklo
             var looking = LookOrFollow(mine.Task);
             if (looking == mine.Task)
             {
-                return await Look(mine, cancel).ConfigureAwait(false);
+                return await Look(mine, cancel);
             }
 
-            if (await looking.WaitAsync(cancel).ConfigureAwait(false) is { } host)
+            if (await looking.WaitAsync(cancel) is { } host)
             {
                 try
                 {
-                    return await Enter(host, cancel).ConfigureAwait(false);
+                    return await Enter(host, cancel);
                 }
                 catch (PostgresException turnedAway) when (IsClosed(turnedAway))
                 {
@@ -92,8 +92,8 @@ internal sealed class WorkloadDoor(NpgsqlConnectionStringBuilder connect, Worklo
         try
         {
             var (connection, host) = _hosts is [var only]
-                ? (await EnterOnly(only, cancel).ConfigureAwait(false), only)
-                : await EnterPrimary(cancel).ConfigureAwait(false);
+                ? (await EnterOnly(only, cancel), only)
+                : await EnterPrimary(cancel);
             place = host;
             return connection;
         }
@@ -115,9 +115,9 @@ internal sealed class WorkloadDoor(NpgsqlConnectionStringBuilder connect, Worklo
         (NpgsqlConnection, (string, int))? found = null;
         while (looking.Count > 0)
         {
-            var first = await Task.WhenAny(looking).ConfigureAwait(false);
+            var first = await Task.WhenAny(looking);
             looking.Remove(first);
-            if (await first.ConfigureAwait(false) is not var (connection, host))
+            if (await first is not var (connection, host))
             {
                 continue;
             }
@@ -125,7 +125,7 @@ internal sealed class WorkloadDoor(NpgsqlConnectionStringBuilder connect, Worklo
             if (found is null)
             {
                 found = (connection, host);
-                await end.CancelAsync().ConfigureAwait(false);
+                await end.CancelAsync();
             }
             else
             {
@@ -146,18 +146,17 @@ internal sealed class WorkloadDoor(NpgsqlConnectionStringBuilder connect, Worklo
             NpgsqlConnection? connection = null;
             try
             {
-                await _knock.At(host, cancel).ConfigureAwait(false);
-                connection = await Enter(host, cancel).ConfigureAwait(false);
+                await _knock.At(host, cancel);
+                connection = await Enter(host, cancel);
                 await using var command = new NpgsqlCommand("select not pg_is_in_recovery()", connection);
-                var answer = await command.ExecuteScalarAsync(CancellationToken.None).WaitAsync(cancel)
-                    .ConfigureAwait(false);
+                var answer = await command.ExecuteScalarAsync(CancellationToken.None).WaitAsync(cancel);
                 if (answer is true)
                 {
                     return (connection, host);
                 }
 
                 Close(connection);
-                await Task.Delay(s_askInterval, time, cancel).ConfigureAwait(false);
+                await Task.Delay(s_askInterval, time, cancel);
             }
             catch (OperationCanceledException)
             {
@@ -168,7 +167,7 @@ internal sealed class WorkloadDoor(NpgsqlConnectionStringBuilder connect, Worklo
                 or InvalidOperationException)
             {
                 CloseAny(connection);
-                await Quiet(s_askInterval, cancel).ConfigureAwait(false);
+                await Quiet(s_askInterval, cancel);
             }
         }
 
@@ -187,12 +186,12 @@ internal sealed class WorkloadDoor(NpgsqlConnectionStringBuilder connect, Worklo
     {
         for (var limit = s_firstPatience; ; limit *= 2)
         {
-            await _knock.At(host, cancel).ConfigureAwait(false);
+            await _knock.At(host, cancel);
             using var patience = new CancellationTokenSource(limit, time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, patience.Token);
             try
             {
-                return await Enter(host, either.Token).ConfigureAwait(false);
+                return await Enter(host, either.Token);
             }
             catch (Exception e) when (!cancel.IsCancellationRequested
                 && e is OperationCanceledException or NpgsqlException { InnerException: OperationCanceledException })
@@ -202,7 +201,7 @@ internal sealed class WorkloadDoor(NpgsqlConnectionStringBuilder connect, Worklo
             }
             catch (PostgresException turnedAway) when (IsClosed(turnedAway))
             {
-                await Task.Delay(s_askInterval, time, cancel).ConfigureAwait(false);
+                await Task.Delay(s_askInterval, time, cancel);
             }
         }
     }
@@ -214,7 +213,7 @@ internal sealed class WorkloadDoor(NpgsqlConnectionStringBuilder connect, Worklo
         var isOpen = false;
         try
         {
-            await connection.OpenAsync(cancel).ConfigureAwait(false);
+            await connection.OpenAsync(cancel);
             isOpen = true;
             return connection;
         }
@@ -231,7 +230,7 @@ internal sealed class WorkloadDoor(NpgsqlConnectionStringBuilder connect, Worklo
     {
         try
         {
-            await Task.Delay(pause, time, cancel).ConfigureAwait(false);
+            await Task.Delay(pause, time, cancel);
         }
         catch (OperationCanceledException)
         {

@@ -23,7 +23,7 @@ public static class WorkloadRun
             door,
             $"drop table if exists {plan.Table}; create table {plan.Table} "
             + "(writer int, number int, timeline int, primary key (writer, number))",
-            TimeSpan.Zero, time).ConfigureAwait(false);
+            TimeSpan.Zero, time);
         using var limit = new CancellationTokenSource(plan.Length, time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancel);
         var began = time.GetTimestamp();
@@ -36,9 +36,9 @@ public static class WorkloadRun
 
         var writers = Enumerable.Range(1, plan.Writers).Select(number => Client().Write(number, end.Token)).ToList();
         var readers = Enumerable.Range(1, plan.Readers).Select(_ => Client().Read(end.Token)).ToList();
-        await during(end.Token).ConfigureAwait(false);
-        var attempts = (await Task.WhenAll(writers).ConfigureAwait(false)).SelectMany(each => each).ToValueList();
-        var reads = (await Task.WhenAll(readers).ConfigureAwait(false)).SelectMany(each => each).ToValueList();
+        await during(end.Token);
+        var attempts = (await Task.WhenAll(writers)).SelectMany(each => each).ToValueList();
+        var reads = (await Task.WhenAll(readers)).SelectMany(each => each).ToValueList();
         var length = time.GetElapsedTime(began);
         clients.ForEach(client => client.Dispose());
 
@@ -46,16 +46,16 @@ public static class WorkloadRun
         // index, which could hide duplicates.
         await Settled(
             door, $"insert into {plan.Table} values (0, 0, 0) on conflict do nothing",
-            plan.SettleTimeout, time).ConfigureAwait(false);
-        return new WorkloadHistory(attempts, reads, await Rows(plan, door, time).ConfigureAwait(false), length);
+            plan.SettleTimeout, time);
+        return new WorkloadHistory(attempts, reads, await Rows(plan, door, time), length);
     }
 
     /// <summary>Drops the test table.</summary>
     public static async Task Clean(WorkloadPlan plan, TimeProvider time)
     {
-        await using var connection = await Enter(DoorOf(plan, time), time).ConfigureAwait(false);
+        await using var connection = await Enter(DoorOf(plan, time), time);
         await using var command = new NpgsqlCommand($"drop table if exists {plan.Table}", connection);
-        await command.ExecuteNonQueryAsync().ConfigureAwait(false);
+        await command.ExecuteNonQueryAsync();
     }
 
     private static WorkloadDoor DoorOf(WorkloadPlan plan, TimeProvider time) => new(ConnectionOf(plan), plan, time);
@@ -63,7 +63,7 @@ public static class WorkloadRun
     private static async Task<NpgsqlConnection> Enter(WorkloadDoor door, TimeProvider time)
     {
         using var patience = new CancellationTokenSource(s_patience, time);
-        return await door.Open(patience.Token).ConfigureAwait(false);
+        return await door.Open(patience.Token);
     }
 
     private static NpgsqlConnectionStringBuilder ConnectionOf(WorkloadPlan plan) => new()
@@ -83,9 +83,9 @@ public static class WorkloadRun
     private static Task Settled(WorkloadDoor door, string text, TimeSpan limit, TimeProvider time) => Tried(
         async cancel =>
         {
-            await using var connection = await door.Open(cancel).ConfigureAwait(false);
+            await using var connection = await door.Open(cancel);
             await using var command = new NpgsqlCommand(text, connection);
-            return await command.ExecuteNonQueryAsync(cancel).ConfigureAwait(false);
+            return await command.ExecuteNonQueryAsync(cancel);
         },
         s_patience, limit, time);
 
@@ -100,12 +100,12 @@ public static class WorkloadRun
             try
             {
                 using var patience = new CancellationTokenSource(each, time);
-                return await act(patience.Token).ConfigureAwait(false);
+                return await act(patience.Token);
             }
             catch (Exception e) when (e is NpgsqlException or OperationCanceledException or IOException
                 && time.GetElapsedTime(began) < limit)
             {
-                await Task.Delay(TimeSpan.FromMilliseconds(100), time, CancellationToken.None).ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromMilliseconds(100), time, CancellationToken.None);
             }
             catch (OperationCanceledException e)
             {
@@ -117,14 +117,14 @@ public static class WorkloadRun
     private static Task<ValueList<WorkloadRow>> Rows(WorkloadPlan plan, WorkloadDoor door, TimeProvider time) => Tried(
         async cancel =>
         {
-            await using var connection = await door.Open(cancel).ConfigureAwait(false);
+            await using var connection = await door.Open(cancel);
             await using var command = new NpgsqlCommand(
                 "set enable_indexscan = off; set enable_indexonlyscan = off; set enable_bitmapscan = off; "
                 + $"select writer, number, timeline from {plan.Table} where writer > 0",
                 connection);
-            await using var reader = await command.ExecuteReaderAsync(cancel).ConfigureAwait(false);
+            await using var reader = await command.ExecuteReaderAsync(cancel);
             var rows = new List<WorkloadRow>();
-            while (await reader.ReadAsync(cancel).ConfigureAwait(false))
+            while (await reader.ReadAsync(cancel))
             {
                 rows.Add(new WorkloadRow(reader.GetInt32(0), reader.GetInt32(1), reader.GetInt32(2)));
             }

@@ -36,12 +36,12 @@ internal sealed class RedisClient(
                 ["hincrby", door.KeyOf(writer), Attempts, "1"],
                 ["info", "replication"],
                 ["exec"],
-                ["wait", "1", patience]).ConfigureAwait(false);
+                ["wait", "1", patience]);
             var (outcome, timeline, isNew, why) = Judge(isSent, replies, error);
             attempts.Add(new WorkloadAttempt(writer, number, beganAt, Now, outcome, timeline, isNew, why));
             var isDone = outcome == AttemptOutcome.Acknowledged;
             number += isDone ? 1 : 0;
-            await Rest(isDone ? plan.Pause : plan.ReconnectDelay, cancel).ConfigureAwait(false);
+            await Rest(isDone ? plan.Pause : plan.ReconnectDelay, cancel);
         }
 
         return attempts;
@@ -58,7 +58,7 @@ internal sealed class RedisClient(
         while (!cancel.IsCancellationRequested)
         {
             var beganAt = Now;
-            var (_, replies, _) = await Ask(cancel, commands).ConfigureAwait(false);
+            var (_, replies, _) = await Ask(cancel, commands);
             if (replies is [.., RespReply.Items { Values: [RespReply.Text info, ..] } all])
             {
                 if (histories.Of(info.Value) is var timeline and > 0)
@@ -73,7 +73,7 @@ internal sealed class RedisClient(
                 }
             }
 
-            await Rest(TimeSpan.FromMilliseconds(10), cancel).ConfigureAwait(false);
+            await Rest(TimeSpan.FromMilliseconds(10), cancel);
         }
 
         return reads;
@@ -118,11 +118,11 @@ internal sealed class RedisClient(
             {
                 using var patience = new CancellationTokenSource(plan.ConnectTimeout, time);
                 using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancel);
-                _session = await door.Open(either.Token).ConfigureAwait(false);
+                _session = await door.Open(either.Token);
             }
 
             isSent = true;
-            return (true, await _session.AskAll(plan.AttemptTimeout + s_margin, CancellationToken.None, commands).ConfigureAwait(false), "");
+            return (true, await _session.AskAll(plan.AttemptTimeout + s_margin, CancellationToken.None, commands), "");
         }
         catch (Exception e) when (RedisScene.IsExpected(e) || e is OperationCanceledException)
         {
@@ -141,7 +141,7 @@ internal sealed class RedisClient(
     {
         if (pause > TimeSpan.Zero && !cancel.IsCancellationRequested)
         {
-            await Task.Delay(pause, time, CancellationToken.None).ConfigureAwait(false);
+            await Task.Delay(pause, time, CancellationToken.None);
         }
     }
 }

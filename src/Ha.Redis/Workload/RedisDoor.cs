@@ -35,16 +35,15 @@ internal sealed class RedisDoor(WorkloadPlan plan, TimeProvider time)
             var isRight = false;
             try
             {
-                await _knock.At(hosts[index], limit.Token).ConfigureAwait(false);
+                await _knock.At(hosts[index], limit.Token);
                 session = await RedisSession.Open(
-                    hosts[index].Host, hosts[index].Port, plan.Password, patience, time, cancel, plan.User)
-                    .ConfigureAwait(false);
-                if (plan.Database != "0" && await session.Ask(patience, cancel, "select", plan.Database).ConfigureAwait(false) is RespReply.Refusal no)
+                    hosts[index].Host, hosts[index].Port, plan.Password, patience, time, cancel, plan.User);
+                if (plan.Database != "0" && await session.Ask(patience, cancel, "select", plan.Database) is RespReply.Refusal no)
                 {
                     throw new IOException($"there is no database {SafeText.Of(plan.Database)}: {SafeText.Of(no.Reason)}");
                 }
 
-                isRight = hosts.Count == 1 || (await session.Ask(patience, cancel, "info", "replication").ConfigureAwait(false)
+                isRight = hosts.Count == 1 || (await session.Ask(patience, cancel, "info", "replication")
                     is RespReply.Text info && info.Value.Contains("role:master", StringComparison.Ordinal));
                 if (isRight)
                 {

@@ -18,7 +18,7 @@ public static class RedisWorkload
         WorkloadPlan plan, Func<CancellationToken, Task> during, TimeProvider time, CancellationToken cancel)
     {
         var (door, histories) = (new RedisDoor(plan, time), new RedisHistories());
-        await Tried(door, plan, Empty, TimeSpan.Zero, time).ConfigureAwait(false);
+        await Tried(door, plan, Empty, TimeSpan.Zero, time);
         using var limit = new CancellationTokenSource(plan.Length, time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancel);
         var began = time.GetTimestamp();
@@ -26,12 +26,12 @@ public static class RedisWorkload
             .Select(_ => new RedisClient(plan, door, histories, time, began)).ToList();
         var writing = clients.Take(plan.Writers).Select((client, index) => client.Write(index + 1, end.Token)).ToList();
         var reading = clients.Skip(plan.Writers).Select(client => client.Read(end.Token)).ToList();
-        await during(end.Token).ConfigureAwait(false);
-        var attempts = await Task.WhenAll(writing).ConfigureAwait(false);
-        var reads = (await Task.WhenAll(reading).ConfigureAwait(false)).SelectMany(each => each).ToValueList();
+        await during(end.Token);
+        var attempts = await Task.WhenAll(writing);
+        var reads = (await Task.WhenAll(reading)).SelectMany(each => each).ToValueList();
         var length = time.GetElapsedTime(began);
         clients.ForEach(client => client.Dispose());
-        var rows = await Tried(door, plan, Rows, plan.SettleTimeout, time).ConfigureAwait(false);
+        var rows = await Tried(door, plan, Rows, plan.SettleTimeout, time);
         return new WorkloadHistory(
             attempts.SelectMany(each => each).ToValueList(), reads,
             rows.Select(row => new WorkloadRow(
@@ -45,15 +45,14 @@ public static class RedisWorkload
         Tried(new RedisDoor(plan, time), plan, Empty, TimeSpan.Zero, time);
 
     private static async Task<bool> Empty(RedisSession session, RedisDoor door, WorkloadPlan plan) =>
-        Checked(await session.Ask(s_patience, CancellationToken.None, ["del", .. Enumerable.Range(0, plan.Writers + 1).Select(door.KeyOf)])
-            .ConfigureAwait(false)) is RespReply.Number;
+        Checked(await session.Ask(s_patience, CancellationToken.None, ["del", .. Enumerable.Range(0, plan.Writers + 1).Select(door.KeyOf)])) is RespReply.Number;
 
     // Confirms one write with WAIT first, so that the final rows are read from a working primary that has a replica.
     private static async Task<List<(int Writer, int Number, int Attempt)>> Rows(
         RedisSession session, RedisDoor door, WorkloadPlan plan)
     {
         var settled = await session.AskAll(
-            s_patience, CancellationToken.None, ["set", door.KeyOf(0), "settled"], ["wait", "1", "2000"]).ConfigureAwait(false);
+            s_patience, CancellationToken.None, ["set", door.KeyOf(0), "settled"], ["wait", "1", "2000"]);
         if (Array.ConvertAll(settled, Checked)[1] is not RespReply.Number { Value: > 0 })
         {
             throw new IOException("no replica has what is written");
@@ -62,7 +61,7 @@ public static class RedisWorkload
         var rows = new List<(int, int, int)>();
         for (var writer = 1; writer <= plan.Writers; writer++)
         {
-            if (Checked(await session.Ask(s_patience, CancellationToken.None, "hgetall", door.KeyOf(writer)).ConfigureAwait(false))
+            if (Checked(await session.Ask(s_patience, CancellationToken.None, "hgetall", door.KeyOf(writer)))
                 is RespReply.Items items)
             {
                 var numbers = items.Values.OfType<RespReply.Text>()
@@ -89,8 +88,8 @@ public static class RedisWorkload
             try
             {
                 using var patience = new CancellationTokenSource(s_patience, time);
-                using var session = await door.Open(patience.Token).ConfigureAwait(false);
-                return await act(session, door, plan).ConfigureAwait(false);
+                using var session = await door.Open(patience.Token);
+                return await act(session, door, plan);
             }
             catch (Exception e) when (RedisScene.IsExpected(e) || e is OperationCanceledException)
             {
@@ -99,7 +98,7 @@ public static class RedisWorkload
                     throw e is OperationCanceledException ? new IOException("nobody answers there", e) : new IOException(e.Message, e);
                 }
 
-                await Task.Delay(TimeSpan.FromMilliseconds(100), time, CancellationToken.None).ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromMilliseconds(100), time, CancellationToken.None);
             }
         }
     }

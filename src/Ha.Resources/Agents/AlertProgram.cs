@@ -17,7 +17,7 @@ public static class AlertProgram
     {
         var environment = variables.ToDictionary(pair => pair.Key, pair => pair.Value, StringComparer.Ordinal);
         environment.TryAdd("PATH", Path);
-        var end = await ChildProcess.Run(program, [program], environment, "", timeout, cancel).ConfigureAwait(false);
+        var end = await ChildProcess.Run(program, [program], environment, "", timeout, cancel);
         return end switch
         {
             { SpawnError: not 0 } => ($"{program} cannot be run (error {end.SpawnError}); ls -l {program}", false),

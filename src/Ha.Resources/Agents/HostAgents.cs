@@ -28,18 +28,17 @@ public sealed class HostAgents(
     {
         if (request.Agent.Class is "stonith")
         {
-            return await RunWith(request, cancel).ConfigureAwait(false);
+            return await RunWith(request, cancel);
         }
 
         // A missing secret fails every action except stop, which may succeed without it.
-        var (error, parameters) = await secrets.Resolve(request.Parameters, request.Timeout, cancel)
-            .ConfigureAwait(false);
+        var (error, parameters) = await secrets.Resolve(request.Parameters, request.Timeout, cancel);
         var found = request.Parameters.Where(pair => SecretChecks.IsReference(pair.Value))
             .Select(pair => parameters[pair.Key]).ToValueList();
         var mayHaveRun = started.Begins(request);
         var result = error.Length > 0 && request.Action != "stop"
             ? AgentResult.NotRun(5, error) with { Status = OperationStatus.NoSecrets }
-            : await RunWith(request with { Parameters = parameters, Secrets = found }, cancel).ConfigureAwait(false);
+            : await RunWith(request with { Parameters = parameters, Secrets = found }, cancel);
         Addresses?.Ends(request with { Parameters = parameters }, result);
         return started.Ends(request, result, mayHaveRun);
     }

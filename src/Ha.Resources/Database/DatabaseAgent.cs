@@ -49,7 +49,7 @@ internal abstract class DatabaseAgent<TSettings, TInstance>(
     public async Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
     {
         var began = time.GetTimestamp();
-        var (code, reason) = await Act(request, cancel).ConfigureAwait(false);
+        var (code, reason) = await Act(request, cancel);
         return new AgentResult(
             code == OcfExit.NotInstalled ? OperationStatus.NotInstalled : OperationStatus.Done, code,
             SafeText.Of(reason), time.GetElapsedTime(began));
@@ -116,12 +116,12 @@ internal abstract class DatabaseAgent<TSettings, TInstance>(
         {
             return request.Action switch
             {
-                "start" => await instance.Start(request.Timeout, cancel).ConfigureAwait(false),
-                "stop" => await instance.Stop(request.Timeout).ConfigureAwait(false),
-                "promote" => await instance.Promote(request.Timeout, cancel).ConfigureAwait(false),
-                "demote" => await instance.Demote(request.Timeout).ConfigureAwait(false),
-                "monitor" => await instance.Monitor(cancel).ConfigureAwait(false),
-                "validate-all" => await instance.Missing(cancel).ConfigureAwait(false) is { Length: > 0 } absent
+                "start" => await instance.Start(request.Timeout, cancel),
+                "stop" => await instance.Stop(request.Timeout),
+                "promote" => await instance.Promote(request.Timeout, cancel),
+                "demote" => await instance.Demote(request.Timeout),
+                "monitor" => await instance.Monitor(cancel),
+                "validate-all" => await instance.Missing(cancel) is { Length: > 0 } absent
                     ? (OcfExit.NotInstalled, absent) : (OcfExit.Ok, ""),
                 _ => (OcfExit.Unimplemented, $"ha:{type} has no action {SafeText.Of(request.Action)}"),
             };

@@ -168,7 +168,7 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
             return "";
         }
 
-        var error = await facts.SetAttribute(name, value, cancel).ConfigureAwait(false);
+        var error = await facts.SetAttribute(name, value, cancel);
         if (error.Length == 0)
         {
             _told[name] = value;

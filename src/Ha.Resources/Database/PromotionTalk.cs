@@ -80,14 +80,14 @@ internal sealed class PromotionTalk(ICandidate server)
             // Withdraw any poll, including one left by an aborted promotion. A node that returned later would answer it
             // and then stay detached.
             (_prepared, _hasFailed) = (null, false);
-            await facts.Ask(null, cancel).ConfigureAwait(false);
+            await facts.Ask(null, cancel);
             return;
         }
 
         if (_prepared is null)
         {
             var question = NewQuestion();
-            if ((await AskAll(question, cancel).ConfigureAwait(false)).Length == 0)
+            if ((await AskAll(question, cancel)).Length == 0)
             {
                 _prepared = (question, server.Time.GetTimestamp());
             }
@@ -98,7 +98,7 @@ internal sealed class PromotionTalk(ICandidate server)
     /// not be promoted.</summary>
     public async Task<(DataReport? Own, string Error)> Allowed(CancellationToken cancel)
     {
-        var answer = await Choose(cancel).ConfigureAwait(false);
+        var answer = await Choose(cancel);
         (_prepared, _hasFailed) = (null, true);
         return answer;
     }
@@ -110,8 +110,8 @@ internal sealed class PromotionTalk(ICandidate server)
     private async Task<string> AskAll(string question, CancellationToken cancel)
     {
         var asking = server.Facts.Ask(question, cancel);
-        var isFree = await server.LetGo(cancel).ConfigureAwait(false);
-        var refused = await asking.ConfigureAwait(false);
+        var isFree = await server.LetGo(cancel);
+        var refused = await asking;
         return isFree ? refused : "the server does not let go of its primary";
     }
 
@@ -136,7 +136,7 @@ internal sealed class PromotionTalk(ICandidate server)
         while (server.Time.GetElapsedTime(began) < s_patience)
         {
             var next = cluster.NextChange(cancel);
-            if (await server.Report(cancel).ConfigureAwait(false) is not { } own)
+            if (await server.Report(cancel) is not { } own)
             {
                 last = server.Refusal;
                 if (!server.IsThere)
@@ -144,7 +144,7 @@ internal sealed class PromotionTalk(ICandidate server)
                     return (null, last);
                 }
 
-                await Task.Delay(s_startingDelay, server.Time, cancel).ConfigureAwait(false);
+                await Task.Delay(s_startingDelay, server.Time, cancel);
                 continue;
             }
 
@@ -158,7 +158,7 @@ internal sealed class PromotionTalk(ICandidate server)
                     return (own, "");
                 case PromotionAnswer.After after:
                     server.Log($"fetches what {after.Node} has more, up to {after.Position}");
-                    if (await server.Fetch(after, cancel).ConfigureAwait(false) is { Length: > 0 } error)
+                    if (await server.Fetch(after, cancel) is { Length: > 0 } error)
                     {
                         return (null, error);
                     }
@@ -172,7 +172,7 @@ internal sealed class PromotionTalk(ICandidate server)
             if (!isAsked)
             {
                 isAsked = true;
-                if (await AskAll(question, cancel).ConfigureAwait(false) is { Length: > 0 } refused)
+                if (await AskAll(question, cancel) is { Length: > 0 } refused)
                 {
                     return (null, refused);
                 }
@@ -181,7 +181,7 @@ internal sealed class PromotionTalk(ICandidate server)
             }
 
             await Task.WhenAny(next, Task.Delay(TimeSpan.FromMilliseconds(100), server.Time,
-                cancel)).ConfigureAwait(false);
+                cancel));
         }
 
         return (null, last);

@@ -249,7 +249,7 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
                 return false;
             }
 
-            await Task.Delay(TimeSpan.FromMilliseconds(2), time).ConfigureAwait(false);
+            await Task.Delay(TimeSpan.FromMilliseconds(2), time);
         }
     }
 

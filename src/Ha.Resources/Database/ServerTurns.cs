@@ -18,7 +18,7 @@ internal sealed class ServerTurns : IDisposable
     /// <summary>Waits for the lock. Dispose the result to release it.</summary>
     public async Task<IDisposable> Take(CancellationToken cancel)
     {
-        await _gate.WaitAsync(cancel).ConfigureAwait(false);
+        await _gate.WaitAsync(cancel);
         return new Release(_gate);
     }
 
@@ -26,8 +26,8 @@ internal sealed class ServerTurns : IDisposable
     /// lock.</summary>
     public async Task<IDisposable> Interrupt()
     {
-        await _round.CancelAsync().ConfigureAwait(false);
-        await _gate.WaitAsync().ConfigureAwait(false);
+        await _round.CancelAsync();
+        await _gate.WaitAsync();
         _round = new CancellationTokenSource();
         return new Release(_gate);
     }
@@ -46,13 +46,13 @@ internal sealed class ServerTurns : IDisposable
             try
             {
                 var next = cluster.NextChange(End);
-                using (await Take(End).ConfigureAwait(false))
+                using (await Take(End))
                 {
                     using var both = CancellationTokenSource.CreateLinkedTokenSource(End, _round.Token);
-                    await round(both.Token).ConfigureAwait(false);
+                    await round(both.Token);
                 }
 
-                await Task.WhenAny(next, Task.Delay(rest(), time, End)).ConfigureAwait(false);
+                await Task.WhenAny(next, Task.Delay(rest(), time, End));
             }
             catch (Exception e) when (e is OperationCanceledException || isExpected(e))
             {

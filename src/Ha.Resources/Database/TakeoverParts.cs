@@ -37,12 +37,12 @@ internal sealed class TakeoverParts(
     {
         var text = $"took over: choose {Ms(_began, _chosen)}, commit the record {Ms(_chosen, _committed)}, "
             + $"promote {Ms(_committed, promoted)}";
-        var before = await completed().ConfigureAwait(false);
+        var before = await completed();
         var now = before;
         while (now is not null && now == before && time.GetElapsedTime(promoted) < s_commitTimeout)
         {
-            await Task.Delay(s_pollInterval, time).ConfigureAwait(false);
-            now = await completed().ConfigureAwait(false);
+            await Task.Delay(s_pollInterval, time);
+            now = await completed();
         }
 
         if (now is null)
@@ -52,7 +52,7 @@ internal sealed class TakeoverParts(
         }
 
         var end = now > before ? $"first commit {Ms(promoted, time.GetTimestamp())} later" : "no client wrote yet";
-        await facts.SayTakeover($"{text}, {end}", CancellationToken.None).ConfigureAwait(false);
+        await facts.SayTakeover($"{text}, {end}", CancellationToken.None);
     }
 
     private string Ms(long from, long to) => string.Create(

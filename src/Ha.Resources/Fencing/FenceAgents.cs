@@ -35,10 +35,10 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
         // Try the action before fetching the agent's metadata, which would delay fencing by about a second. The
         // metadata is fetched only if the attempt fails.
         var known = Known(request.Agent);
-        var result = await Call(Suited(request, known), known, cancel).ConfigureAwait(false);
+        var result = await Call(Suited(request, known), known, cancel);
         var left = request.Timeout - result.Took;
         if (result.Succeeded || known is not null || request.Target.Length == 0 || left <= TimeSpan.Zero
-            || await Learn(request.Agent, left, cancel).ConfigureAwait(false) is not { } learned)
+            || await Learn(request.Agent, left, cancel) is not { } learned)
         {
             return result;
         }
@@ -46,7 +46,7 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
         var suited = Suited(request with { Timeout = left }, learned);
         return InputOf(suited, learned) == InputOf(request, null)
             ? result
-            : await Call(suited, learned, cancel).ConfigureAwait(false);
+            : await Call(suited, learned, cancel);
     }
 
     // Storage and network fence agents have no reboot action, so "off" is used instead and the node stays cut off.
@@ -63,8 +63,7 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
             return new FenceResult(false, error, "", TimeSpan.Zero);
         }
 
-        var (missing, parameters) = await secrets.Resolve(request.Parameters, request.Timeout, cancel)
-            .ConfigureAwait(false);
+        var (missing, parameters) = await secrets.Resolve(request.Parameters, request.Timeout, cancel);
         if (missing.Length > 0)
         {
             return new FenceResult(false, missing, "", TimeSpan.Zero);
@@ -76,8 +75,7 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
             ["PATH"] = "/sbin:/bin:/usr/sbin:/usr/bin",
             ["LC_ALL"] = "C",
         };
-        var end = await ChildProcess.Run(path, [path], environment, InputOf(request, known), request.Timeout, cancel)
-            .ConfigureAwait(false);
+        var end = await ChildProcess.Run(path, [path], environment, InputOf(request, known), request.Timeout, cancel);
         // On success, prefer standard output, because standard error may contain only warnings from the agent's
         // interpreter.
         var said = SafeText.Of(
@@ -126,7 +124,7 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
                         Parameters = request.Parameters,
                         Timeout = request.Timeout,
                     },
-                    cancel).ConfigureAwait(false);
+                    cancel);
                 if (result.Succeeded)
                 {
                     lock (_gate)
@@ -136,7 +134,7 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
 
                     if (request.Action == "start")
                     {
-                        await Learn(request.Agent, request.Timeout, cancel).ConfigureAwait(false);
+                        await Learn(request.Agent, request.Timeout, cancel);
                     }
                 }
 
@@ -158,7 +156,7 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
         }
 
         var limit = timeout < AgentDescriptions.DefaultTimeout ? timeout : AgentDescriptions.DefaultTimeout;
-        var description = await new AgentDescriptions("", folder, "", "").Of(agent, limit, cancel).ConfigureAwait(false);
+        var description = await new AgentDescriptions("", folder, "", "").Of(agent, limit, cancel);
         if (description is not AgentDescription.Known { Metadata: { Actions.IsEmpty: false } metadata })
         {
             return null;

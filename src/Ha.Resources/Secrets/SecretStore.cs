@@ -64,7 +64,7 @@ public sealed partial class SecretStore(string folder, string? credentialFolder)
             TaskCreationOptions.LongRunning, TaskScheduler.Default);
         try
         {
-            return await reading.WaitAsync(limit, cancel).ConfigureAwait(false);
+            return await reading.WaitAsync(limit, cancel);
         }
         catch (TimeoutException)
         {

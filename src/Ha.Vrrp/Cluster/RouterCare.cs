@@ -88,8 +88,7 @@ internal sealed class RouterCare(IRouterFacts facts, IRouterProcess process, Tim
     {
         EndGrant();
         _applied = null;
-        await Task.WhenAll(Tell(RouterWish.ScoreName(_id), null, cancel), Tell($"virtual-router-{_id}", null, cancel))
-            .ConfigureAwait(false);
+        await Task.WhenAll(Tell(RouterWish.ScoreName(_id), null, cancel), Tell($"virtual-router-{_id}", null, cancel));
     }
 
     /// <summary>Compares the cluster's state with the process's, and updates both.</summary>
@@ -104,7 +103,7 @@ internal sealed class RouterCare(IRouterFacts facts, IRouterProcess process, Tim
 
         if (router.HasForeignPeers && Now - _lookedAt >= s_lookInterval)
         {
-            _look = await process.Look(cancel).ConfigureAwait(false);
+            _look = await process.Look(cancel);
             _lookedAt = Now;
         }
 
@@ -112,7 +111,7 @@ internal sealed class RouterCare(IRouterFacts facts, IRouterProcess process, Tim
         var wish = RouterWish.Of(SceneOf(router, role));
         if (role is not null)
         {
-            await Apply(router, wish, cancel).ConfigureAwait(false);
+            await Apply(router, wish, cancel);
         }
 
         if (!facts.IsActive)
@@ -121,13 +120,13 @@ internal sealed class RouterCare(IRouterFacts facts, IRouterProcess process, Tim
         }
 
         var score = wish.Score?.ToString(CultureInfo.InvariantCulture);
-        await Tell(RouterWish.ScoreName(_id), score, cancel).ConfigureAwait(false);
+        await Tell(RouterWish.ScoreName(_id), score, cancel);
         if (Now - _seenAt > s_quiet)
         {
-            await Say(role, cancel).ConfigureAwait(false);
+            await Say(role, cancel);
         }
 
-        await Report(router, role, cancel).ConfigureAwait(false);
+        await Report(router, role, cancel);
     }
 
     private RouterScene SceneOf(ClusterRouter router, VirtualRouterRole? role)
@@ -200,7 +199,7 @@ internal sealed class RouterCare(IRouterFacts facts, IRouterProcess process, Tim
         _applied = wish;
         foreach (var order in orders)
         {
-            if (await process.Ask(order, cancel).ConfigureAwait(false) is { Length: > 0 } error)
+            if (await process.Ask(order, cancel) is { Length: > 0 } error)
             {
                 log($"{order.Kind}: {error}");
                 _applied = null;
@@ -216,7 +215,7 @@ internal sealed class RouterCare(IRouterFacts facts, IRouterProcess process, Tim
         }
 
         var why = Ha.Vrrp.Notify.RoleChange.Words(process.Cause);
-        var error = facts.IsPromotedHere(_id) ? "" : await facts.TakeRole(_id, why, cancel).ConfigureAwait(false);
+        var error = facts.IsPromotedHere(_id) ? "" : await facts.TakeRole(_id, why, cancel);
         _isReported = error.Length == 0;
         log(_isReported ? $"became active by itself: {why}" : $"became active by itself, and nobody knows yet: {error}");
     }
@@ -230,13 +229,12 @@ internal sealed class RouterCare(IRouterFacts facts, IRouterProcess process, Tim
     {
         if (_look is null && role is not null)
         {
-            _look = await process.Look(cancel).ConfigureAwait(false);
+            _look = await process.Look(cancel);
         }
 
         var source = _look is { Source.Length: > 0 } ? _look.Source : "-";
         await Tell(
-            $"virtual-router-{_id}", role is null ? null : $"{Ha.Vrrp.Notify.RoleChange.Word(role.Value)} {source}", cancel)
-            .ConfigureAwait(false);
+            $"virtual-router-{_id}", role is null ? null : $"{Ha.Vrrp.Notify.RoleChange.Word(role.Value)} {source}", cancel);
     }
 
     // Skips the write if the attribute already has this value. Checking the CIB restores attributes that the cluster
@@ -248,7 +246,7 @@ internal sealed class RouterCare(IRouterFacts facts, IRouterProcess process, Tim
             return;
         }
 
-        if ((await facts.SetAttribute(name, value, cancel).ConfigureAwait(false)).Length == 0)
+        if ((await facts.SetAttribute(name, value, cancel)).Length == 0)
         {
             _told[name] = value;
         }

@@ -48,28 +48,28 @@ internal sealed class RouterInstance : IDisposable
     /// <summary>Starts the VRRP process, or reuses a running one that has the same parameters.</summary>
     public async Task<(int Code, string Reason)> Start(TimeSpan limit, CancellationToken cancel)
     {
-        using var turn = await Turn(cancel).ConfigureAwait(false);
+        using var turn = await Turn(cancel);
         if (_process.Check(_parameters) is { Length: > 0 } mistake)
         {
             return (5, mistake);
         }
 
-        if (await _process.Look(cancel).ConfigureAwait(false) is null || !_process.RunsWith(_parameters))
+        if (await _process.Look(cancel) is null || !_process.RunsWith(_parameters))
         {
-            if (_process.IsAlive() && await _process.End(limit / 3).ConfigureAwait(false) is { Length: > 0 } left)
+            if (_process.IsAlive() && await _process.End(limit / 3) is { Length: > 0 } left)
             {
                 return (Failed, left);
             }
 
             _care.Forget();
-            if (await _process.Begin(_parameters, limit * 0.8, cancel).ConfigureAwait(false) is { Length: > 0 } error)
+            if (await _process.Begin(_parameters, limit * 0.8, cancel) is { Length: > 0 } error)
             {
                 return (Failed, error);
             }
         }
 
         _isWanted = true;
-        await _care.Round(_router!, cancel).ConfigureAwait(false);
+        await _care.Round(_router!, cancel);
         return (Ok, "");
     }
 
@@ -77,13 +77,13 @@ internal sealed class RouterInstance : IDisposable
     /// first.</summary>
     public async Task<(int Code, string Reason)> Stop(TimeSpan limit, CancellationToken cancel)
     {
-        using var turn = await Turn(cancel).ConfigureAwait(false);
+        using var turn = await Turn(cancel);
         _isWanted = false;
         var told = _care.Leave(cancel);
-        var left = _process.IsAlive() ? await _process.End(limit * 0.8).ConfigureAwait(false) : "";
-        await told.ConfigureAwait(false);
+        var left = _process.IsAlive() ? await _process.End(limit * 0.8) : "";
+        await told;
         return left.Length > 0 ? (Failed, left)
-            : _process.HoldsAddresses(_parameters) ? await AwaitRelease(limit / 2, cancel).ConfigureAwait(false)
+            : _process.HoldsAddresses(_parameters) ? await AwaitRelease(limit / 2, cancel)
             : (Ok, "");
     }
 
@@ -91,7 +91,7 @@ internal sealed class RouterInstance : IDisposable
     /// <paramref name="epoch"/> is the intent's position in the log.</summary>
     public async Task<(int Code, string Reason)> Promote(ulong epoch, TimeSpan limit, CancellationToken cancel)
     {
-        using var turn = await Turn(cancel).ConfigureAwait(false);
+        using var turn = await Turn(cancel);
         var router = _router!;
         if (_process.Role is null)
         {
@@ -111,18 +111,18 @@ internal sealed class RouterInstance : IDisposable
             }
         }
 
-        await _care.Round(router, cancel).ConfigureAwait(false);
+        await _care.Round(router, cancel);
         var order = router.Class == "fenced"
             ? _care.BeginGrant(router, epoch)
             : new RouterOrder(RouterOrderKind.Take);
         if (_process.Role != VirtualRouterRole.Active
-            && await _process.Ask(order, cancel).ConfigureAwait(false) is { Length: > 0 } error)
+            && await _process.Ask(order, cancel) is { Length: > 0 } error)
         {
             _care.EndGrant();
             return (Failed, error);
         }
 
-        if (await Until(role => role == VirtualRouterRole.Active, limit / 2, cancel).ConfigureAwait(false))
+        if (await Until(role => role == VirtualRouterRole.Active, limit / 2, cancel))
         {
             _care.Promoted();
             return (Ok, "");
@@ -132,7 +132,7 @@ internal sealed class RouterInstance : IDisposable
         if (router.Class == "fenced")
         {
             _care.EndGrant();
-            await _process.Ask(new RouterOrder(RouterOrderKind.CallBack), cancel).ConfigureAwait(false);
+            await _process.Ask(new RouterOrder(RouterOrderKind.CallBack), cancel);
         }
 
         return (Failed, why);
@@ -142,13 +142,13 @@ internal sealed class RouterInstance : IDisposable
     /// succeeds only after the kernel no longer has the addresses.</summary>
     public async Task<(int Code, string Reason)> Demote(TimeSpan limit, CancellationToken cancel)
     {
-        using var turn = await Turn(cancel).ConfigureAwait(false);
+        using var turn = await Turn(cancel);
         var router = _router!;
         _care.EndGrant();
         if (_process.Role is null && !_process.IsAlive())
         {
             return _process.HoldsAddresses(_parameters)
-                ? await AwaitRelease(limit / 2, cancel).ConfigureAwait(false) is (Ok, _)
+                ? await AwaitRelease(limit / 2, cancel) is (Ok, _)
                     ? (NotRunning, "its process ended") : (Failed, "its process ended, and its addresses are still here")
                 : (NotRunning, "its process ended");
         }
@@ -156,37 +156,37 @@ internal sealed class RouterInstance : IDisposable
         _care.OrderedAway(_process.Role);
         var order = new RouterOrder(
             router.Class == "fenced" ? RouterOrderKind.CallBack : RouterOrderKind.Yield);
-        if (await _process.Ask(order, cancel).ConfigureAwait(false) is { Length: > 0 } error)
+        if (await _process.Ask(order, cancel) is { Length: > 0 } error)
         {
             return (Failed, error);
         }
 
-        if (!await Until(role => role is not VirtualRouterRole.Active, limit / 2, cancel).ConfigureAwait(false))
+        if (!await Until(role => role is not VirtualRouterRole.Active, limit / 2, cancel))
         {
             return (Failed, "it does not let go");
         }
 
-        return router.Class == "fenced" ? await AwaitRelease(limit / 3, cancel).ConfigureAwait(false) : (Ok, "");
+        return router.Class == "fenced" ? await AwaitRelease(limit / 3, cancel) : (Ok, "");
     }
 
     /// <summary>Reports the current state. After a daemon restart, adopts the running process and its grant. A process
     /// with outdated parameters is stopped.</summary>
     public async Task<(int Code, string Reason)> Probe(CancellationToken cancel)
     {
-        using var turn = await Turn(cancel).ConfigureAwait(false);
+        using var turn = await Turn(cancel);
         if (!_process.IsAlive())
         {
             return (NotRunning, "");
         }
 
-        if (await _process.Look(cancel).ConfigureAwait(false) is not { } look)
+        if (await _process.Look(cancel) is not { } look)
         {
             return (Failed, "its process does not answer");
         }
 
         if (!_process.RunsWith(_parameters))
         {
-            return await _process.End(TimeSpan.FromSeconds(5)).ConfigureAwait(false) is { Length: > 0 } left
+            return await _process.End(TimeSpan.FromSeconds(5)) is { Length: > 0 } left
                 ? (Failed, left) : (NotRunning, "");
         }
 
@@ -248,7 +248,7 @@ internal sealed class RouterInstance : IDisposable
                 return (Failed, "an address is still set on this host");
             }
 
-            await Task.Delay(s_goneInterval, _time, cancel).ConfigureAwait(false);
+            await Task.Delay(s_goneInterval, _time, cancel);
         }
 
         return (Ok, "");
@@ -265,7 +265,7 @@ internal sealed class RouterInstance : IDisposable
                 return true;
             }
 
-            await Task.WhenAny(news, Task.Delay(s_waitInterval, _time, cancel)).ConfigureAwait(false);
+            await Task.WhenAny(news, Task.Delay(s_waitInterval, _time, cancel));
             cancel.ThrowIfCancellationRequested();
         }
 
@@ -281,15 +281,14 @@ internal sealed class RouterInstance : IDisposable
                 var (change, news) = (_facts.NextChange(end), _process.NextNews(end));
                 if (_isWanted && _router is { } router)
                 {
-                    using var turn = await Turn(end).ConfigureAwait(false);
+                    using var turn = await Turn(end);
                     if (_isWanted)
                     {
-                        await _care.Round(router, end).ConfigureAwait(false);
+                        await _care.Round(router, end);
                     }
                 }
 
-                await Task.WhenAny(change, news, Task.Delay(RouterCare.RoundInterval, _time, end))
-                    .ConfigureAwait(false);
+                await Task.WhenAny(change, news, Task.Delay(RouterCare.RoundInterval, _time, end));
             }
             catch (Exception e) when (e is OperationCanceledException or IOException or UnauthorizedAccessException)
             {
@@ -303,7 +302,7 @@ internal sealed class RouterInstance : IDisposable
 
     private async Task<IDisposable> Turn(CancellationToken cancel)
     {
-        await _gate.WaitAsync(cancel).ConfigureAwait(false);
+        await _gate.WaitAsync(cancel);
         return new TurnEnd(_gate);
     }
 

@@ -37,7 +37,7 @@ public sealed class VirtualRouterAgent(
     public async Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
     {
         var began = time.GetTimestamp();
-        var (code, reason) = await Act(request, cancel).ConfigureAwait(false);
+        var (code, reason) = await Act(request, cancel);
         return new AgentResult(
             code == 5 ? OperationStatus.NotInstalled : OperationStatus.Done, code, SafeText.Of(reason),
             time.GetElapsedTime(began));
@@ -76,13 +76,12 @@ public sealed class VirtualRouterAgent(
         {
             return request.Action switch
             {
-                "start" => await instance.Start(request.Timeout, cancel).ConfigureAwait(false),
-                "stop" => await instance.Stop(request.Timeout, cancel).ConfigureAwait(false),
-                "promote" => await instance.Promote((ulong)request.IntendedAt, request.Timeout, cancel)
-                    .ConfigureAwait(false),
-                "demote" => await instance.Demote(request.Timeout, cancel).ConfigureAwait(false),
+                "start" => await instance.Start(request.Timeout, cancel),
+                "stop" => await instance.Stop(request.Timeout, cancel),
+                "promote" => await instance.Promote((ulong)request.IntendedAt, request.Timeout, cancel),
+                "demote" => await instance.Demote(request.Timeout, cancel),
                 "monitor" when request.Interval == TimeSpan.Zero =>
-                    await instance.Probe(cancel).ConfigureAwait(false),
+                    await instance.Probe(cancel),
                 "monitor" => instance.Monitor(request.Expected),
                 "validate-all" => instance.Validate(),
                 _ => (3, $"ha:virtual-router has no action {SafeText.Of(request.Action)}"),

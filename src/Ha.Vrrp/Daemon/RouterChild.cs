@@ -59,7 +59,7 @@ internal sealed class RouterChild : IRouterProcess
     public async Task<string> Begin(ValueMap<string> parameters, TimeSpan limit, CancellationToken cancel)
     {
         Directory.CreateDirectory(_folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        await File.WriteAllTextAsync(ParameterFile, TextOf(parameters), cancel).ConfigureAwait(false);
+        await File.WriteAllTextAsync(ParameterFile, TextOf(parameters), cancel);
         File.SetUnixFileMode(ParameterFile, UnixFileMode.UserRead | UnixFileMode.UserWrite);
         var start = new ProcessStartInfo("/usr/bin/setsid") { UseShellExecute = false, WorkingDirectory = "/" };
         foreach (var word in (string[])
@@ -86,7 +86,7 @@ internal sealed class RouterChild : IRouterProcess
                     return "its process does not answer";
                 }
 
-                await Task.Delay(s_beginInterval, _time, cancel).ConfigureAwait(false);
+                await Task.Delay(s_beginInterval, _time, cancel);
             }
 
             return "";
@@ -107,7 +107,7 @@ internal sealed class RouterChild : IRouterProcess
         using var patience = new CancellationTokenSource(limit / 2, _time);
         try
         {
-            await _line.Ask(new VrrpRequest { Do = "end" }, patience.Token).ConfigureAwait(false);
+            await _line.Ask(new VrrpRequest { Do = "end" }, patience.Token);
         }
         catch (OperationCanceledException)
         {
@@ -128,7 +128,7 @@ internal sealed class RouterChild : IRouterProcess
                 return "its process cannot be ended";
             }
 
-            await Task.Delay(s_beginInterval, _time).ConfigureAwait(false);
+            await Task.Delay(s_beginInterval, _time);
         }
 
         // If the process was killed, its addresses remain until their leases expire.
@@ -140,7 +140,7 @@ internal sealed class RouterChild : IRouterProcess
                 return "its process is gone, and one of its addresses is still set";
             }
 
-            await Task.Delay(s_beginInterval, _time).ConfigureAwait(false);
+            await Task.Delay(s_beginInterval, _time);
         }
 
         return "";
@@ -159,7 +159,7 @@ internal sealed class RouterChild : IRouterProcess
     /// <inheritdoc/>
     public async Task<RouterLook?> Look(CancellationToken cancel)
     {
-        var (text, _) = await _line.Ask(new VrrpRequest { Do = "show" }, cancel).ConfigureAwait(false);
+        var (text, _) = await _line.Ask(new VrrpRequest { Do = "show" }, cancel);
         var reply = text is null ? null : JsonSerializer.Deserialize(text, VrrpJson.Default.VrrpReply);
         if (reply is not { Routers: [var first, ..] and var all })
         {
@@ -195,7 +195,7 @@ internal sealed class RouterChild : IRouterProcess
                 Number = order.Number,
                 Weight = order.Weight,
             },
-            cancel).ConfigureAwait(false);
+            cancel);
         return text is null ? error : JsonSerializer.Deserialize(text, VrrpJson.Default.VrrpAnswer)?.Error ?? "no answer";
     }
 
@@ -269,7 +269,7 @@ internal sealed class RouterChild : IRouterProcess
         {
             try
             {
-                await Listen(end).ConfigureAwait(false);
+                await Listen(end);
             }
             catch (Exception e) when (
                 e is IOException or SocketException or OperationCanceledException or JsonException)
@@ -284,7 +284,7 @@ internal sealed class RouterChild : IRouterProcess
 
             try
             {
-                await Task.Delay(_isBeginning ? s_beginInterval : s_connectInterval, _time, end).ConfigureAwait(false);
+                await Task.Delay(_isBeginning ? s_beginInterval : s_connectInterval, _time, end);
             }
             catch (OperationCanceledException)
             {
@@ -301,11 +301,11 @@ internal sealed class RouterChild : IRouterProcess
         }
 
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        await socket.ConnectAsync(new UnixDomainSocketEndPoint(Control), end).ConfigureAwait(false);
+        await socket.ConnectAsync(new UnixDomainSocketEndPoint(Control), end);
         await using var stream = new NetworkStream(socket);
         using var reader = new StreamReader(stream);
-        await stream.WriteAsync("{\"do\":\"watch\"}\n"u8.ToArray(), end).ConfigureAwait(false);
-        if (await reader.ReadLineAsync(end).ConfigureAwait(false) is not { } first
+        await stream.WriteAsync("{\"do\":\"watch\"}\n"u8.ToArray(), end);
+        if (await reader.ReadLineAsync(end) is not { } first
             || JsonSerializer.Deserialize(first, VrrpJson.Default.VrrpReply) is not { } reply)
         {
             return;
@@ -318,7 +318,7 @@ internal sealed class RouterChild : IRouterProcess
         }
 
         Tell();
-        while (await reader.ReadLineAsync(end).ConfigureAwait(false) is { } line)
+        while (await reader.ReadLineAsync(end) is { } line)
         {
             if (JsonSerializer.Deserialize(line, VrrpJson.Default.VrrpEventReply) is { Event: "role" } what)
             {

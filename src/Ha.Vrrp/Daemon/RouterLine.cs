@@ -18,7 +18,7 @@ internal sealed class RouterLine(string control) : IDisposable
     /// <returns>One line of JSON, or null and an error message.</returns>
     public async Task<(string? Text, string Error)> Ask(VrrpRequest request, CancellationToken cancel)
     {
-        await _gate.WaitAsync(cancel).ConfigureAwait(false);
+        await _gate.WaitAsync(cancel);
         try
         {
             // Retry once, because the cached connection may belong to a process that has exited.
@@ -26,7 +26,7 @@ internal sealed class RouterLine(string control) : IDisposable
             {
                 try
                 {
-                    return (await AskOnce(request, cancel).ConfigureAwait(false), "its process ended the connection");
+                    return (await AskOnce(request, cancel), "its process ended the connection");
                 }
                 catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException)
                 {
@@ -57,14 +57,14 @@ internal sealed class RouterLine(string control) : IDisposable
         if (_socket is null)
         {
             _socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-            await _socket.ConnectAsync(new UnixDomainSocketEndPoint(control), patience.Token).ConfigureAwait(false);
+            await _socket.ConnectAsync(new UnixDomainSocketEndPoint(control), patience.Token);
             _stream = new NetworkStream(_socket);
             _reader = new StreamReader(_stream);
         }
 
         byte[] line = [.. JsonSerializer.SerializeToUtf8Bytes(request, VrrpJson.Default.VrrpRequest), (byte)'\n'];
-        await _stream!.WriteAsync(line, patience.Token).ConfigureAwait(false);
-        return await _reader!.ReadLineAsync(patience.Token).ConfigureAwait(false)
+        await _stream!.WriteAsync(line, patience.Token);
+        return await _reader!.ReadLineAsync(patience.Token)
             ?? throw new IOException("the connection ended");
     }
 

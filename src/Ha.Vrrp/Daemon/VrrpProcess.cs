@@ -112,7 +112,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
             _ = View();
         }
 
-        await _tracks.First().ConfigureAwait(false);
+        await _tracks.First();
         _events = new Thread(TakeEvents) { IsBackground = true, Name = "events" };
         _events.Start();
         _link.Start();
@@ -121,7 +121,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
         _control.Start();
         _log.Write(
             LogLevel.InfoLevel, "link", string.Create(CultureInfo.InvariantCulture, $"{_plan.Routers.Count} virtual routers run"));
-        await _ended.Task.ConfigureAwait(false);
+        await _ended.Task;
     }
 
     /// <summary>Requests a clean shutdown, in which active routers give up the master role.</summary>
@@ -131,14 +131,14 @@ internal sealed class VrrpProcess : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _control.Dispose();
-        await _tracks.DisposeAsync().ConfigureAwait(false);
+        await _tracks.DisposeAsync();
         _link.Leave();
         _link.End();
         _isEnding = true;
         _link.Wake();
         _events?.Join();
         _link.Dispose();
-        await _notices.DisposeAsync().ConfigureAwait(false);
+        await _notices.DisposeAsync();
     }
 
     private void TellTracked(int router, (int Faults, int Weight)? checks, (int Faults, int Weight)? outside)

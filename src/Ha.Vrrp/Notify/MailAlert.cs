@@ -25,13 +25,13 @@ internal static class MailAlert
         var parts = alerts.SmtpServer.Split(':');
         using var client = new TcpClient();
         var port = parts.Length > 1 && int.TryParse(parts[1], CultureInfo.InvariantCulture, out var own) ? own : Port;
-        await client.ConnectAsync(parts[0], port, limit).ConfigureAwait(false);
+        await client.ConnectAsync(parts[0], port, limit);
         using var reader = new StreamReader(client.GetStream(), Encoding.ASCII);
-        await Expect(reader, limit).ConfigureAwait(false);
+        await Expect(reader, limit);
         foreach (var line in Lines(alerts, host, change))
         {
-            await client.GetStream().WriteAsync(Encoding.UTF8.GetBytes(line + "\r\n"), limit).ConfigureAwait(false);
-            await Expect(reader, limit).ConfigureAwait(false);
+            await client.GetStream().WriteAsync(Encoding.UTF8.GetBytes(line + "\r\n"), limit);
+            await Expect(reader, limit);
         }
     }
 
@@ -57,7 +57,7 @@ internal static class MailAlert
     {
         for (var count = 0; count < MostLines; count++)
         {
-            var line = await LineOf(reader, limit).ConfigureAwait(false);
+            var line = await LineOf(reader, limit);
             if (line.Length > 3 && line[3] == '-')
             {
                 continue;
@@ -78,7 +78,7 @@ internal static class MailAlert
     {
         var line = new StringBuilder();
         var letter = new char[1];
-        while (await reader.ReadAsync(letter, limit).ConfigureAwait(false) > 0)
+        while (await reader.ReadAsync(letter, limit) > 0)
         {
             if (letter[0] == '\n')
             {

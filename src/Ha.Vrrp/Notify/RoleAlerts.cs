@@ -53,7 +53,7 @@ internal sealed class RoleAlerts : IAsyncDisposable
     {
         _end.CancelAfter(s_farewell);
         _ways.ForEach(way => way.Waiting.Writer.Complete());
-        await Task.WhenAll(_ways.Select(way => way.Running)).ConfigureAwait(false);
+        await Task.WhenAll(_ways.Select(way => way.Running));
         _web.Dispose();
         _end.Dispose();
     }
@@ -70,13 +70,13 @@ internal sealed class RoleAlerts : IAsyncDisposable
     private async Task TellInOrder(
         string name, ChannelReader<RoleChange> changes, Func<RoleChange, CancellationToken, Task> tell)
     {
-        await foreach (var change in changes.ReadAllAsync().ConfigureAwait(false))
+        await foreach (var change in changes.ReadAllAsync())
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(_end.Token);
             limit.CancelAfter(_timeout);
             try
             {
-                await tell(change, limit.Token).ConfigureAwait(false);
+                await tell(change, limit.Token);
             }
             catch (OperationCanceledException)
             {
@@ -126,8 +126,7 @@ internal sealed class RoleAlerts : IAsyncDisposable
         request.Headers.ConnectionClose = true;
 
         // Read only the headers, so that an arbitrarily large response body does no harm.
-        using var answer = await _web.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit)
-            .ConfigureAwait(false);
+        using var answer = await _web.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit);
         if (!answer.IsSuccessStatusCode)
         {
             _log($"the webhook answered {(int)answer.StatusCode}");

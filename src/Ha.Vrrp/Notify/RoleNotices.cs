@@ -57,17 +57,17 @@ public sealed class RoleNotices : IAsyncDisposable
             channel.Writer.Complete();
         }
 
-        await Task.WhenAll(_running).ConfigureAwait(false);
-        await _alerts.DisposeAsync().ConfigureAwait(false);
+        await Task.WhenAll(_running);
+        await _alerts.DisposeAsync();
     }
 
     private async Task CallInOrder(VrrpRouter router, ChannelReader<RoleChange> changes)
     {
-        await foreach (var change in changes.ReadAllAsync().ConfigureAwait(false))
+        await foreach (var change in changes.ReadAllAsync())
         {
             foreach (var command in CommandsOf(router, change))
             {
-                if (await Call(router, command).ConfigureAwait(false) is { Length: > 0 } problem)
+                if (await Call(router, command) is { Length: > 0 } problem)
                 {
                     _log($"notify of '{change.Router}' ({RoleChange.Word(change.From)} to {RoleChange.Word(change.To)}): {problem}");
                 }
@@ -111,8 +111,7 @@ public sealed class RoleNotices : IAsyncDisposable
         }
 
         var end = await ChildProcess.Run(
-            command[0], command, NotifyEnvironment.Plain, "", router.NotifyTimeout, CancellationToken.None, 1024)
-            .ConfigureAwait(false);
+            command[0], command, NotifyEnvironment.Plain, "", router.NotifyTimeout, CancellationToken.None, 1024);
         return end.ExitCode == 0 ? ""
             : end.SpawnError != 0 ? $"{words[0]} cannot be started: error {end.SpawnError}"
             : end.TimedOut ? $"killed after {router.NotifyTimeout.TotalSeconds} s"

@@ -51,7 +51,7 @@ public sealed class TrackWatch : IAsyncDisposable
     /// startup.</summary>
     public async Task First()
     {
-        await Task.WhenAll(Enumerable.Range(0, _plan.Checks.Count).Select(Look)).ConfigureAwait(false);
+        await Task.WhenAll(Enumerable.Range(0, _plan.Checks.Count).Select(Look));
         for (var router = 0; router < _plan.Routers.Count; router++)
         {
             TellOf(router);
@@ -79,8 +79,8 @@ public sealed class TrackWatch : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _end.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(_running).ConfigureAwait(false);
+        await _end.CancelAsync();
+        await Task.WhenAll(_running);
         _end.Dispose();
     }
 
@@ -89,9 +89,9 @@ public sealed class TrackWatch : IAsyncDisposable
         using var timer = new PeriodicTimer(_plan.Checks[index].Interval);
         try
         {
-            while (await timer.WaitForNextTickAsync(_end.Token).ConfigureAwait(false))
+            while (await timer.WaitForNextTickAsync(_end.Token))
             {
-                await Look(index).ConfigureAwait(false);
+                await Look(index);
             }
         }
         catch (OperationCanceledException)
@@ -148,7 +148,7 @@ public sealed class TrackWatch : IAsyncDisposable
             }
 
             var end = await ChildProcess.Run(
-                command[0], command, NotifyEnvironment.Plain, "", check.Timeout, _end.Token, 1024).ConfigureAwait(false);
+                command[0], command, NotifyEnvironment.Plain, "", check.Timeout, _end.Token, 1024);
             if (!_end.IsCancellationRequested)
             {
                 Take(index, end.ExitCode == 0 && !end.TimedOut, 0, ReasonOf(check, end));

@@ -37,7 +37,7 @@ internal static class ChangeRun
 
         var call = @as ?? CommandRoot.InvocationOf(parsed);
         using var client = call.ConnectForChange();
-        var (state, cib, error) = await client.ReadCib(cancel).ConfigureAwait(false);
+        var (state, cib, error) = await client.ReadCib(cancel);
         if (state is null || cib is null)
         {
             return call.Fail(error!);
@@ -52,8 +52,7 @@ internal static class ChangeRun
         }
 
         var change = make(parsed.GetValue(flags.Reason) ?? "", now);
-        return await Send(call, client, parsed, flags, state, cib, change, named, now, cancel, mustWait)
-            .ConfigureAwait(false);
+        return await Send(call, client, parsed, flags, state, cib, change, named, now, cancel, mustWait);
     }
 
     /// <summary>Previews, checks and sends a change that has already been built. Also used by <c>ha
@@ -102,8 +101,7 @@ internal static class ChangeRun
             return call.Fail(ExitCode.CannotBeReached, $"{reason}; to ask for it all the same: --yes");
         }
 
-        var sent = await client.Post("v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, cancel)
-            .ConfigureAwait(false);
+        var sent = await client.Post("v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, cancel);
         if (sent.Value is not { } reply)
         {
             return call.Fail(sent.Error!);
@@ -123,8 +121,7 @@ internal static class ChangeRun
         var wants = mustWait
             || ((parsed.GetResult(flags.Wait) is not null || call.Interactive) && !parsed.GetValue(flags.NoWait));
         return await Report(
-            call, reply, wants ? Arguments.Duration(parsed.GetValue(flags.Wait)) ?? s_defaultWait : null, cancel)
-            .ConfigureAwait(false);
+            call, reply, wants ? Arguments.Duration(parsed.GetValue(flags.Wait)) ?? s_defaultWait : null, cancel);
     }
 
     // JSON output is a single object printed at the end. Text output reports each step as it completes.
@@ -136,7 +133,7 @@ internal static class ChangeRun
             call.Out.WriteLine($"ok: {PlainText.Line(reply.Text)}");
         }
 
-        var error = wait is { } limit ? await Follow(call, reply.Index, limit, cancel).ConfigureAwait(false) : null;
+        var error = wait is { } limit ? await Follow(call, reply.Index, limit, cancel) : null;
         if (call.Json)
         {
             call.Print(
@@ -175,7 +172,7 @@ internal static class ChangeRun
         {
             try
             {
-                var answer = await client.Get(path, ReplyJson.Default.CibReply, limit.Token).ConfigureAwait(false);
+                var answer = await client.Get(path, ReplyJson.Default.CibReply, limit.Token);
                 if (answer.Value is not null)
                 {
                     return null;

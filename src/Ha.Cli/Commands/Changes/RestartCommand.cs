@@ -36,11 +36,11 @@ internal static class RestartCommand
                 isSent = !parsed.GetValue(flags.DryRun);
                 return new CibChange.SetMeta(resource, Role, Stopped, reason);
             },
-            call with { Out = first }, mustWait: true).ConfigureAwait(false);
+            call with { Out = first }, mustWait: true);
         if (!isSent || code is not (ExitCode.Ok or ExitCode.TimedOut or ExitCode.ConnectionLost))
         {
             // Print the stop's output only if the restart ends here. Otherwise the start's result is printed instead.
-            await call.Out.WriteAsync(first.ToString()).ConfigureAwait(false);
+            await call.Out.WriteAsync(first.ToString());
             return code;
         }
 
@@ -48,7 +48,7 @@ internal static class RestartCommand
         return await ChangeRun.Submit(
             parsed, flags, CancellationToken.None, named: [resource], _ => null,
             (reason, _) => new CibChange.SetMeta(resource, Role, before, reason),
-            mustWait: !cancel.IsCancellationRequested && !parsed.GetValue(flags.NoWait)).ConfigureAwait(false);
+            mustWait: !cancel.IsCancellationRequested && !parsed.GetValue(flags.NoWait));
     }
 
     // Finds the runtime override of target-role, to be restored afterward. Returns an error if the resource is

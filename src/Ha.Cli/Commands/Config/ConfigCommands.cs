@@ -118,7 +118,7 @@ internal static class ConfigCommands
             var call = CommandRoot.InvocationOf(parsed);
             var (cib, code) = parsed.GetValue(file) is { } path
                 ? ReadFile(call, path)
-                : await ReadNode(call, cancel).ConfigureAwait(false);
+                : await ReadNode(call, cancel);
             if (cib is null)
             {
                 return code;
@@ -143,7 +143,7 @@ internal static class ConfigCommands
     private static async Task<(Cib? Cib, int Code)> ReadNode(Invocation call, CancellationToken cancel)
     {
         using var client = call.Connect();
-        var (_, cib, error) = await client.ReadCib(cancel).ConfigureAwait(false);
+        var (_, cib, error) = await client.ReadCib(cancel);
         return cib is null ? (null, call.Fail(error!)) : (cib, ExitCode.Ok);
     }
 

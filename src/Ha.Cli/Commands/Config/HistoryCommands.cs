@@ -42,11 +42,10 @@ internal static class HistoryCommands
             if (parsed.GetValue(revision) is { } asked)
             {
                 var (from, to) = parsed.GetValue(other) is { } second ? (asked, second) : (asked - 1, asked);
-                return await Compare(call, client, from, to, cancel).ConfigureAwait(false);
+                return await Compare(call, client, from, to, cancel);
             }
 
-            var answer = await client.Get("v1/revisions", ReplyJson.Default.RevisionsReply, cancel)
-                .ConfigureAwait(false);
+            var answer = await client.Get("v1/revisions", ReplyJson.Default.RevisionsReply, cancel);
             if (answer.Value is not { } reply)
             {
                 return call.Fail(answer.Error!);
@@ -68,13 +67,13 @@ internal static class HistoryCommands
     {
         // Revision 0 is the empty configuration.
         var before = from == 0
-            ? (Cib.Empty, ExitCode.Ok) : await Read(call, client, from, cancel).ConfigureAwait(false);
+            ? (Cib.Empty, ExitCode.Ok) : await Read(call, client, from, cancel);
         if (before.Item1 is not { } old)
         {
             return before.Item2;
         }
 
-        var (next, code) = await Read(call, client, to, cancel).ConfigureAwait(false);
+        var (next, code) = await Read(call, client, to, cancel);
         if (next is null)
         {
             return code;
@@ -105,13 +104,13 @@ internal static class HistoryCommands
             var call = CommandRoot.InvocationOf(parsed);
             var wanted = parsed.GetRequiredValue(revision);
             using var client = call.ConnectForChange();
-            var (state, cib, error) = await client.ReadCib(cancel).ConfigureAwait(false);
+            var (state, cib, error) = await client.ReadCib(cancel);
             if (state is null || cib is null)
             {
                 return call.Fail(error!);
             }
 
-            var (old, code) = await Read(call, client, wanted, cancel).ConfigureAwait(false);
+            var (old, code) = await Read(call, client, wanted, cancel);
             if (old is null)
             {
                 return code;
@@ -124,8 +123,7 @@ internal static class HistoryCommands
             var preview = PreviewView.Of(cib, change, now);
             if (!parsed.GetValue(flags.DryRun) || preview.Refusal.Length > 0)
             {
-                return await ChangeRun.Send(call, client, parsed, flags, state, cib, change, null, now, cancel)
-                    .ConfigureAwait(false);
+                return await ChangeRun.Send(call, client, parsed, flags, state, cib, change, null, now, cancel);
             }
 
             call.Print(
@@ -141,7 +139,7 @@ internal static class HistoryCommands
         Invocation call, NodeClient client, long revision, CancellationToken cancel)
     {
         var path = string.Create(CultureInfo.InvariantCulture, $"v1/revisions/{revision}");
-        var answer = await client.Get(path, ReplyJson.Default.ConfigurationReply, cancel).ConfigureAwait(false);
+        var answer = await client.Get(path, ReplyJson.Default.ConfigurationReply, cancel);
         return answer.Value is not { } reply ? (null, call.Fail(answer.Error!))
             : CibCodec.TryDecode(reply.Cib, out Cib? cib, out var bad) ? (cib, ExitCode.Ok)
             : (null, call.Fail(ExitCode.Failed, $"revision {revision} cannot be read: {bad}"));

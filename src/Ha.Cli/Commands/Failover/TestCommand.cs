@@ -117,7 +117,7 @@ internal static class TestCommand
         {
             if (breaking is not null)
             {
-                exitCode = await Break(call, breaking, end).ConfigureAwait(false);
+                exitCode = await Break(call, breaking, end);
                 if (breaking.Then is { } rest)
                 {
                     enough.CancelAfter(rest);
@@ -128,12 +128,12 @@ internal static class TestCommand
         try
         {
             call.Note($"{plan.Writers} writers and {plan.Readers} readers at {UserText.Printable(plan.Host)} for {plan.Length.TotalSeconds:0.#} s");
-            var history = await kind.Run(plan, During, TimeProvider.System, enough.Token).ConfigureAwait(false);
+            var history = await kind.Run(plan, During, TimeProvider.System, enough.Token);
             var reply = FailoverText.Of(history, WorkloadChecks.Judge(history), exitCode);
             call.Print(reply, ReplyJson.Default.FailoverReply, FailoverText.Text);
             if (!keep)
             {
-                await Clean(call, kind, plan).ConfigureAwait(false);
+                await Clean(call, kind, plan);
             }
 
             return reply.Good && exitCode is null or 0 ? ExitCode.Ok : ExitCode.Failed;
@@ -152,7 +152,7 @@ internal static class TestCommand
     {
         try
         {
-            await kind.Clean(plan, TimeProvider.System).ConfigureAwait(false);
+            await kind.Clean(plan, TimeProvider.System);
         }
         catch (Exception e) when (e is DbException or OperationCanceledException or IOException)
         {
@@ -165,7 +165,7 @@ internal static class TestCommand
     {
         try
         {
-            await Task.Delay(breaking.After, TimeProvider.System, end).ConfigureAwait(false);
+            await Task.Delay(breaking.After, TimeProvider.System, end);
         }
         catch (OperationCanceledException)
         {
@@ -174,7 +174,7 @@ internal static class TestCommand
 
         call.Note($"runs: {UserText.Printable(breaking.Run)}");
         using var process = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", breaking.Run + " >&2"]))!;
-        await process.WaitForExitAsync(CancellationToken.None).ConfigureAwait(false);
+        await process.WaitForExitAsync(CancellationToken.None);
         return process.ExitCode;
     }
 

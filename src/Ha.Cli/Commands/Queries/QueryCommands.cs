@@ -37,7 +37,7 @@ internal static class QueryCommands
             using var client = call.Connect();
             // Include CPU and memory usage when specific resources or nodes are named.
             var path = parsed.GetValue(names) is { Length: > 0 } ? "v1/status?usage=true" : "v1/status";
-            var answer = await client.Get(path, ReplyJson.Default.StatusReply, cancel).ConfigureAwait(false);
+            var answer = await client.Get(path, ReplyJson.Default.StatusReply, cancel);
             if (answer.Value is not { } status)
             {
                 return parsed.GetValue(check) ? CheckUnknown(call, answer.Error!) : call.Fail(answer.Error!);
@@ -57,7 +57,7 @@ internal static class QueryCommands
 
             if (parsed.GetValue(watch))
             {
-                return await Watch(call, status, wanted, cancel).ConfigureAwait(false);
+                return await Watch(call, status, wanted, cancel);
             }
 
             call.Print(
@@ -92,8 +92,7 @@ internal static class QueryCommands
             try
             {
                 var answer = await client.Get(
-                    $"v1/status?after={Uri.EscapeDataString(status.Token)}", ReplyJson.Default.StatusReply, cancel)
-                    .ConfigureAwait(false);
+                    $"v1/status?after={Uri.EscapeDataString(status.Token)}", ReplyJson.Default.StatusReply, cancel);
                 if (answer.Error is { } error)
                 {
                     return call.Fail(error);
@@ -161,7 +160,7 @@ internal static class QueryCommands
                 var path = $"v1/events?after={last.ToString(CultureInfo.InvariantCulture)}&wait={(wait ? "true" : "false")}{filter}";
                 try
                 {
-                    var answer = await client.Get(path, ReplyJson.Default.EventsReply, cancel).ConfigureAwait(false);
+                    var answer = await client.Get(path, ReplyJson.Default.EventsReply, cancel);
                     if (answer.Value is not { } events)
                     {
                         return call.Fail(answer.Error!);
@@ -214,7 +213,7 @@ internal static class QueryCommands
         {
             var call = CommandRoot.InvocationOf(parsed);
             using var client = call.Connect();
-            var status = await client.Get("v1/status", ReplyJson.Default.StatusReply, cancel).ConfigureAwait(false);
+            var status = await client.Get("v1/status", ReplyJson.Default.StatusReply, cancel);
             var reply = new VersionReply
             {
                 Version = NodeBuild.Version,

@@ -63,15 +63,14 @@ internal static class ReportCommand
             foreach (var (name, words) in s_own)
             {
                 using var text = new StringWriter();
-                await runCommand([.. words.Split(' '), "--socket", call.Socket, "--no-color"], text, text)
-                    .ConfigureAwait(false);
+                await runCommand([.. words.Split(' '), "--socket", call.Socket, "--no-color"], text, text);
                 Add(parts, name, text.ToString());
             }
 
             foreach (var (name, words) in s_host)
             {
                 var heading = s_host.Count(part => part.File == name) > 1 ? $"$ {words}\n" : "";
-                Add(parts, name, heading + await Output(words.Split(' '), cancel).ConfigureAwait(false));
+                Add(parts, name, heading + await Output(words.Split(' '), cancel));
             }
 
             if (PrivateFile.Write(path, Pack(parts)) is { Length: > 0 } error)
@@ -136,8 +135,8 @@ internal static class ReportCommand
             try
             {
                 var errors = process.StandardError.ReadToEndAsync(limit.Token);
-                var text = await process.StandardOutput.ReadToEndAsync(limit.Token).ConfigureAwait(false);
-                text += await errors.ConfigureAwait(false);
+                var text = await process.StandardOutput.ReadToEndAsync(limit.Token);
+                text += await errors;
                 return text.Length > MostTextBytes ? text[^MostTextBytes..] : text;
             }
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)

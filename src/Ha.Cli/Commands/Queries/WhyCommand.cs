@@ -60,7 +60,7 @@ internal static class WhyCommand
         var query = $"v1/why/{Uri.EscapeDataString(parsed.GetRequiredValue(s_name))}?promoted={promoted}"
             + (parsed.GetValue(s_on) is { } node ? $"&on={Uri.EscapeDataString(node)}" : "")
             + (moment is { } then ? string.Create(CultureInfo.InvariantCulture, $"&atMs={then.ToUnixTimeMilliseconds()}") : "");
-        var answer = await client.Get(query, ReplyJson.Default.WhyReply, cancel).ConfigureAwait(false);
+        var answer = await client.Get(query, ReplyJson.Default.WhyReply, cancel);
         if (answer.Value is not { } why)
         {
             return call.Fail(answer.Error!);

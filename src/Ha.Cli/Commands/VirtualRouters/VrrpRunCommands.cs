@@ -66,7 +66,7 @@ internal static class VrrpRunCommands
             var log = new ConsoleLog(parsed.GetValue(debug) ? LogLevel.DebugLevel : LogLevel.InfoLevel);
             return guard is null
                 ? Guard(call, plan, parsed.GetValue(control)!, log)
-                : await Run(call, host, plan, parsed.GetValue(control)!, log, guard).ConfigureAwait(false);
+                : await Run(call, host, plan, parsed.GetValue(control)!, log, guard);
         });
         return command;
     }
@@ -85,16 +85,16 @@ internal static class VrrpRunCommands
             var path = parsed.GetValue(file)!;
             try
             {
-                var text = await System.IO.File.ReadAllTextAsync(path).ConfigureAwait(false);
+                var text = await System.IO.File.ReadAllTextAsync(path);
                 var member = JsonSerializer.Deserialize(text, VrrpJson.Default.VrrpMemberFile)
                     ?? throw new JsonException("it holds no parameters");
                 var (plan, mistake) = RouterChild.PlanOf(
                     member.Resource, member.Node, ValueMap<string>.Of(member.Parameters));
                 var socket = parsed.GetValue(control)!;
-                await System.IO.File.WriteAllTextAsync($"{socket}.pid", $"{Environment.ProcessId}").ConfigureAwait(false);
+                await System.IO.File.WriteAllTextAsync($"{socket}.pid", $"{Environment.ProcessId}");
                 return plan is null
                     ? call.Fail(ExitCode.BadConfiguration, $"{path}: {mistake}")
-                    : await RunMember(call, member.Node, plan, socket).ConfigureAwait(false);
+                    : await RunMember(call, member.Node, plan, socket);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
             {
@@ -147,7 +147,7 @@ internal static class VrrpRunCommands
                 var process = new VrrpProcess(host, plan, control, log, board);
                 board.WhenGuardEnds(process.Leave);
                 return process;
-            }).ConfigureAwait(false);
+            });
         }
         catch (LinkException e)
         {
@@ -166,7 +166,7 @@ internal static class VrrpRunCommands
         {
             await using var process = begin();
             _ = asked.Task.ContinueWith(_ => process.Leave(), TaskScheduler.Default);
-            await process.Run().ConfigureAwait(false);
+            await process.Run();
             return process.IsOutdated ? GuardChecks.StartAgain : ExitCode.Ok;
         }
         catch (LinkException e)

@@ -98,7 +98,7 @@ internal static class WatchCommands
         // Reading frames blocks, so it runs on a dedicated thread.
         await Task.Factory.StartNew(
             () => Read(call, source, take, look, cancel), CancellationToken.None, TaskCreationOptions.LongRunning,
-            TaskScheduler.Default).ConfigureAwait(false);
+            TaskScheduler.Default);
         return ExitCode.Ok;
     }
 

@@ -39,7 +39,7 @@ public sealed class BuiltInCalls(IReadOnlyDictionary<string, IResourceAgents> ag
 
         if (_hanging.TryGetValue(request.ResourceId, out var earlier))
         {
-            if (!await IsOver(earlier, request.Timeout).ConfigureAwait(false))
+            if (!await IsOver(earlier, request.Timeout))
             {
                 return Late(request, "an earlier operation still hangs");
             }
@@ -49,13 +49,13 @@ public sealed class BuiltInCalls(IReadOnlyDictionary<string, IResourceAgents> ag
 
         // Run on the thread pool, so that an agent that blocks synchronously does not block the caller.
         var work = Task.Run(() => agent.Run(request, cancel), CancellationToken.None);
-        if (!await IsOver(work, request.Timeout + Grace).ConfigureAwait(false))
+        if (!await IsOver(work, request.Timeout + Grace))
         {
             _hanging[request.ResourceId] = work;
             return Late(request, "it hangs");
         }
 
-        return await work.ConfigureAwait(false);
+        return await work;
     }
 
     private static async Task<bool> IsOver(Task work, TimeSpan limit)

@@ -52,13 +52,13 @@ public sealed class LsbAgents(
         };
         if (journal is not null)
         {
-            await journal.Settle(request.ResourceId, cancel).ConfigureAwait(false);
+            await journal.Settle(request.ResourceId, cancel);
         }
 
         var speech = new AgentSpeech(request, log);
         var end = await ChildProcess.Run(
             path, [path, action], environment, "", request.Timeout, cancel, ChildProcess.KeptBytes, journal,
-            request.ResourceId, speech, groups?.Open(request)).ConfigureAwait(false);
+            request.ResourceId, speech, groups?.Open(request));
         var result = end switch
         {
             { SpawnError: not 0 } => AgentPaths.NotSpawned(path, end.SpawnError),

@@ -29,12 +29,12 @@ public sealed class AgentDescriptions(string ocfRoot, string fenceFolder, string
     public async Task<AgentDescription> Of(AgentName agent, TimeSpan timeout, CancellationToken cancel) =>
         agent.Class switch
         {
-            "ocf" => await OfOcf(agent, timeout, cancel).ConfigureAwait(false),
-            "stonith" => await OfFencing(agent, timeout, cancel).ConfigureAwait(false),
+            "ocf" => await OfOcf(agent, timeout, cancel),
+            "stonith" => await OfFencing(agent, timeout, cancel),
             "ha" when BuiltIn(agent) is { } known => new AgentDescription.Known(known),
             "lsb" => OfScript(agent),
             "service" when OfScript(agent) is AgentDescription.Known script => script,
-            "systemd" or "service" => await OfUnit(agent, timeout, cancel).ConfigureAwait(false),
+            "systemd" or "service" => await OfUnit(agent, timeout, cancel),
             _ => new AgentDescription.Absent($"there is no agent {SafeText.Of(agent.ToString())}"),
         };
 
@@ -56,7 +56,7 @@ public sealed class AgentDescriptions(string ocfRoot, string fenceFolder, string
             ["OCF_RESOURCE_PROVIDER"] = agent.Provider ?? "heartbeat",
             ["OCF_RESOURCE_INSTANCE"] = agent.Type,
         };
-        var description = await Ask(agent, path, [path, "meta-data"], environment, "", timeout, cancel).ConfigureAwait(false);
+        var description = await Ask(agent, path, [path, "meta-data"], environment, "", timeout, cancel);
         return description is AgentDescription.Known known
             ? known with { Warnings = known.Warnings.AddRange(ToolPaths.Missing(path, File.Exists)) } : description;
     }
@@ -66,8 +66,7 @@ public sealed class AgentDescriptions(string ocfRoot, string fenceFolder, string
         var (path, error, code) = AgentPaths.Find(fenceFolder, agent.Type);
         return error.Length > 0
             ? Missing(error, code)
-            : await Ask(agent, path, [path, "-o", "metadata"], s_environment, "action=metadata\n", timeout, cancel)
-                .ConfigureAwait(false);
+            : await Ask(agent, path, [path, "-o", "metadata"], s_environment, "action=metadata\n", timeout, cancel);
     }
 
     private AgentDescription OfScript(AgentName agent)
@@ -83,13 +82,13 @@ public sealed class AgentDescriptions(string ocfRoot, string fenceFolder, string
         using var units = new SystemdAgent(runFolder);
         var result = await units.Run(
             new AgentRequest { Agent = agent, ResourceId = agent.Type, Action = "validate-all", Timeout = timeout, Node = "" },
-            cancel).ConfigureAwait(false);
+            cancel);
         return result switch
         {
             { Status: OperationStatus.Done, ExitCode: 0 } =>
                 new AgentDescription.Known(
                     new AgentMetadata { Agent = agent },
-                    await units.Advice(agent.Type, timeout, cancel).ConfigureAwait(false)),
+                    await units.Advice(agent.Type, timeout, cancel)),
             { Status: OperationStatus.NotInstalled } => new AgentDescription.Absent(result.ExitReason),
             _ => new AgentDescription.Unreadable(result.ExitReason),
         };
@@ -100,7 +99,7 @@ public sealed class AgentDescriptions(string ocfRoot, string fenceFolder, string
         TimeSpan timeout, CancellationToken cancel)
     {
         var end = await ChildProcess.Run(
-            path, arguments, environment, input, timeout, cancel, AgentMetadataXml.MaxCharacters).ConfigureAwait(false);
+            path, arguments, environment, input, timeout, cancel, AgentMetadataXml.MaxCharacters);
         return end switch
         {
             { SpawnError: not 0 } => new AgentDescription.Unreadable($"{path} could not be run: error {end.SpawnError}"),

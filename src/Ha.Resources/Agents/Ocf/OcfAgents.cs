@@ -45,13 +45,13 @@ public sealed partial class OcfAgents(
 
         if (journal is not null)
         {
-            await journal.Settle(request.ResourceId, cancel).ConfigureAwait(false);
+            await journal.Settle(request.ResourceId, cancel);
         }
 
         var speech = new AgentSpeech(request, log);
         var end = await ChildProcess.Run(
             path, [path, request.Action], environment, "", request.Timeout, cancel, ChildProcess.KeptBytes, journal,
-            request.ResourceId, speech, groups?.Open(request)).ConfigureAwait(false);
+            request.ResourceId, speech, groups?.Open(request));
         var result = ResultOf(request, path, end, speech);
         return groups?.Ends(request, result) ?? result;
     }

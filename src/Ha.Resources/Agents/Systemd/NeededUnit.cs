@@ -16,9 +16,9 @@ public sealed class NeededUnit(string unit, string runFolder = SystemdBus.Defaul
     public async Task Keep(Func<bool> isMissed, TimeSpan interval, Action<string> say, Task end)
     {
         using var timer = new PeriodicTimer(interval);
-        while (!end.IsCompleted && await timer.WaitForNextTickAsync().ConfigureAwait(false))
+        while (!end.IsCompleted && await timer.WaitForNextTickAsync())
         {
-            if (isMissed() && await Ensure().ConfigureAwait(false) is { Length: > 0 } done)
+            if (isMissed() && await Ensure() is { Length: > 0 } done)
             {
                 say(done);
             }
@@ -36,17 +36,17 @@ public sealed class NeededUnit(string unit, string runFolder = SystemdBus.Defaul
         }
 
         using var limit = new CancellationTokenSource(s_limit);
-        var (connection, _) = await bus.Connect(limit.Token).ConfigureAwait(false);
+        var (connection, _) = await bus.Connect(limit.Token);
         if (connection is null
-            || await bus.Find(connection, unit, limit.Token).ConfigureAwait(false)
+            || await bus.Find(connection, unit, limit.Token)
                 is not UnitReply<string>.Answered path
-            || await bus.Read(connection, unit, path.Value, limit.Token).ConfigureAwait(false)
+            || await bus.Read(connection, unit, path.Value, limit.Token)
                 is not UnitReply<UnitState>.Answered { Value.Active: "failed" or "inactive" })
         {
             return "";
         }
 
-        return await bus.Submit(connection, "StartUnit", unit, "replace", limit.Token).ConfigureAwait(false)
+        return await bus.Submit(connection, "StartUnit", unit, "replace", limit.Token)
             is UnitReply<string>.Refused refused
                 ? $"{unit} is down, and systemd does not start it: {refused.Text}"
                 : $"{unit} was down: it is started again";

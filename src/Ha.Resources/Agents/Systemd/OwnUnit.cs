@@ -43,23 +43,23 @@ public static class OwnUnit
         }
 
         using var limit = new CancellationTokenSource(s_limit);
-        var (connection, _) = await bus.Connect(limit.Token).ConfigureAwait(false);
+        var (connection, _) = await bus.Connect(limit.Token);
         if (connection is null)
         {
             return OwnUnitJob.Unknown;
         }
 
-        var unit = await bus.FindByProcess(connection, Environment.ProcessId, limit.Token).ConfigureAwait(false);
+        var unit = await bus.FindByProcess(connection, Environment.ProcessId, limit.Token);
         if (unit is not UnitReply<string>.Answered path)
         {
             return unit is UnitReply<string>.Refused ? OwnUnitJob.NoSystemd : OwnUnitJob.Unknown;
         }
 
-        return await bus.JobKind(connection, path.Value, limit.Token).ConfigureAwait(false) switch
+        return await bus.JobKind(connection, path.Value, limit.Token) switch
         {
             UnitReply<string>.Answered { Value: "stop" } => OwnUnitJob.Stop,
             UnitReply<string>.Answered { Value: "restart" or "try-restart" } =>
-                needed is not null && await IsEnding(bus, connection, needed, limit.Token).ConfigureAwait(false)
+                needed is not null && await IsEnding(bus, connection, needed, limit.Token)
                     ? OwnUnitJob.Stop : OwnUnitJob.Restart,
             UnitReply<string>.Answered => OwnUnitJob.None,
             _ => OwnUnitJob.Unknown,
@@ -68,7 +68,7 @@ public static class OwnUnit
 
     private static async Task<bool> IsEnding(
         SystemdBus bus, DbusConnection connection, string unit, CancellationToken cancel) =>
-        await bus.Find(connection, unit, cancel).ConfigureAwait(false) is UnitReply<string>.Answered path
-        && await bus.JobKind(connection, path.Value, cancel).ConfigureAwait(false)
+        await bus.Find(connection, unit, cancel) is UnitReply<string>.Answered path
+        && await bus.JobKind(connection, path.Value, cancel)
             is UnitReply<string>.Answered { Value: "stop" or "restart" or "try-restart" };
 }

@@ -58,10 +58,10 @@ public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunFolder)
         }
 
         var run = new UnitRun(_bus, runFolder, request.Action, unit, isToStay, limit.Token);
-        var answer = await Follow(run, limit.Token).ConfigureAwait(false);
+        var answer = await Follow(run, limit.Token);
         cancel.ThrowIfCancellationRequested();
         if (answer is { ExitCode: 0 } && request.Action is not ("stop" or "validate-all")
-            && await _bus.Connect(limit.Token).ConfigureAwait(false) is { Connection: { } connection })
+            && await _bus.Connect(limit.Token) is { Connection: { } connection })
         {
             _watch.Watch(request.ResourceId, run.Path, connection);
         }
@@ -88,27 +88,27 @@ public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunFolder)
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(timeout);
         if (UnitNames.Of(type) is not { } named
-            || await _bus.Connect(limit.Token).ConfigureAwait(false) is not { Connection: { } connection }
-            || await UnitLookup.Find(_bus, connection, named, limit.Token).ConfigureAwait(false)
+            || await _bus.Connect(limit.Token) is not { Connection: { } connection }
+            || await UnitLookup.Find(_bus, connection, named, limit.Token)
                 is not UnitReply<(string Name, string Path)>.Answered { Value: var (name, path) }
-            || await _bus.Read(connection, name, path, limit.Token).ConfigureAwait(false)
+            || await _bus.Read(connection, name, path, limit.Token)
                 is not UnitReply<UnitState>.Answered { Value: var unit })
         {
             return [];
         }
 
         return UnitAdvice.Of(new UnitSurroundings(
-            unit, await All(unit.Triggers).ConfigureAwait(false), await All(unit.WantedBy).ConfigureAwait(false),
-            await _bus.IsEmpty(connection, name, path, limit.Token).ConfigureAwait(false)));
+            unit, await All(unit.Triggers), await All(unit.WantedBy),
+            await _bus.IsEmpty(connection, name, path, limit.Token)));
 
         async Task<ValueList<UnitState>> All(ValueList<string> names)
         {
             var all = new List<UnitState>();
             foreach (var one in names)
             {
-                if (await _bus.Load(connection, one, limit.Token).ConfigureAwait(false)
+                if (await _bus.Load(connection, one, limit.Token)
                         is UnitReply<string>.Answered found
-                    && await _bus.Read(connection, one, found.Value, limit.Token).ConfigureAwait(false)
+                    && await _bus.Read(connection, one, found.Value, limit.Token)
                         is UnitReply<UnitState>.Answered { Value: var state })
                 {
                     all.Add(state);
@@ -127,7 +127,7 @@ public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunFolder)
     {
         while (!limit.IsCancellationRequested)
         {
-            if (await run.OnOneConnection(s_lookInterval, MaxJobs).ConfigureAwait(false) is { } answer)
+            if (await run.OnOneConnection(s_lookInterval, MaxJobs) is { } answer)
             {
                 return answer;
             }
@@ -135,7 +135,7 @@ public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunFolder)
             try
             {
 #pragma warning disable RS0030 // A bus comes back in real time.
-                await Task.Delay(s_retryDelay, limit).ConfigureAwait(false);
+                await Task.Delay(s_retryDelay, limit);
 #pragma warning restore RS0030
             }
             catch (OperationCanceledException)

@@ -55,7 +55,7 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
 
         try
         {
-            return await opening.WaitAsync(cancel).ConfigureAwait(false);
+            return await opening.WaitAsync(cancel);
         }
         catch (OperationCanceledException)
         {
@@ -67,26 +67,25 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
     /// exist.</summary>
     public async Task<UnitReply<string>> Load(DbusConnection connection, string unit, CancellationToken cancel) =>
         PathIn(await connection.Call(
-            Name, ManagerPath, ManagerInterface, "LoadUnit", [DbusValue.Of(unit)], cancel).ConfigureAwait(false));
+            Name, ManagerPath, ManagerInterface, "LoadUnit", [DbusValue.Of(unit)], cancel));
 
     /// <summary>Returns the object path of a unit that is already loaded, or an error for any other unit.</summary>
     public async Task<UnitReply<string>> Find(DbusConnection connection, string unit, CancellationToken cancel) =>
         PathIn(await connection.Call(
-            Name, ManagerPath, ManagerInterface, "GetUnit", [DbusValue.Of(unit)], cancel).ConfigureAwait(false));
+            Name, ManagerPath, ManagerInterface, "GetUnit", [DbusValue.Of(unit)], cancel));
 
     /// <summary>Returns the object path of the unit that contains a process, or an error if there is none.</summary>
     public async Task<UnitReply<string>> FindByProcess(
         DbusConnection connection, int process, CancellationToken cancel) =>
         PathIn(await connection.Call(
-            Name, ManagerPath, ManagerInterface, "GetUnitByPID", [DbusValue.Of((uint)process)], cancel)
-            .ConfigureAwait(false));
+            Name, ManagerPath, ManagerInterface, "GetUnitByPID", [DbusValue.Of((uint)process)], cancel));
 
     /// <summary>Returns the type of a unit's current job, such as start, stop or restart, or empty if it has
     /// none.</summary>
     /// <param name="path">The unit's object path.</param>
     public async Task<UnitReply<string>> JobKind(DbusConnection connection, string path, CancellationToken cancel)
     {
-        switch (await AllOf(connection, path, UnitInterface, cancel).ConfigureAwait(false))
+        switch (await AllOf(connection, path, UnitInterface, cancel))
         {
             case UnitReply<Dictionary<string, DbusValue>>.Answered unit:
                 if (unit.Value.GetValueOrDefault("Job") is not DbusValue.Structure
@@ -96,7 +95,7 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
                 }
 
                 // An error here means that the job has finished in the meantime, which counts as no job.
-                return await AllOf(connection, job.Value, JobInterface, cancel).ConfigureAwait(false) switch
+                return await AllOf(connection, job.Value, JobInterface, cancel) switch
                 {
                     UnitReply<Dictionary<string, DbusValue>>.Answered all =>
                         new UnitReply<string>.Answered(TextOf(all.Value, "JobType")),
@@ -118,13 +117,13 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
     public async Task<UnitReply<UnitState>> Read(
         DbusConnection connection, string unit, string path, CancellationToken cancel)
     {
-        switch (await AllOf(connection, path, UnitInterface, cancel).ConfigureAwait(false))
+        switch (await AllOf(connection, path, UnitInterface, cancel))
         {
             case UnitReply<Dictionary<string, DbusValue>>.Answered all:
                 var state = StateOf(unit, all.Value);
                 return new UnitReply<UnitState>.Answered(state.Active is "active" or "inactive"
                     ? state
-                    : await WithDetail(connection, state, path, cancel).ConfigureAwait(false));
+                    : await WithDetail(connection, state, path, cancel));
             case UnitReply<Dictionary<string, DbusValue>>.Refused refused:
                 return new UnitReply<UnitState>.Refused(refused.Name, refused.Text);
             case UnitReply<Dictionary<string, DbusValue>>.Lost lost:
@@ -137,14 +136,14 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
     /// <summary>Returns systemd's unit search path in order of precedence, or an empty list if the query
     /// fails.</summary>
     public async Task<ValueList<string>> Folders(DbusConnection connection, CancellationToken cancel) =>
-        await AllOf(connection, ManagerPath, ManagerInterface, cancel).ConfigureAwait(false)
+        await AllOf(connection, ManagerPath, ManagerInterface, cancel)
             is UnitReply<Dictionary<string, DbusValue>>.Answered all ? TextsOf(all.Value, "UnitPath") : [];
 
     /// <summary>True if the unit is a service that stays active without running anything: a oneshot with
     /// RemainAfterExit whose ExecStart is absent or only runs <c>true</c>.</summary>
     public async Task<bool> IsEmpty(DbusConnection connection, string unit, string path, CancellationToken cancel) =>
         unit.EndsWith(".service", StringComparison.Ordinal)
-        && await AllOf(connection, path, UnitNames.InterfaceOf(unit), cancel).ConfigureAwait(false)
+        && await AllOf(connection, path, UnitNames.InterfaceOf(unit), cancel)
             is UnitReply<Dictionary<string, DbusValue>>.Answered { Value: var all }
         && TextOf(all, "Type") == "oneshot"
         && all.GetValueOrDefault("RemainAfterExit") is DbusValue.Number { Bits: 1 }
@@ -158,8 +157,7 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
     public async Task<UnitReply<string>> Submit(
         DbusConnection connection, string method, string unit, string mode, CancellationToken cancel) =>
         PathIn(await connection.Call(
-            Name, ManagerPath, ManagerInterface, method, [DbusValue.Of(unit), DbusValue.Of(mode)], cancel)
-            .ConfigureAwait(false));
+            Name, ManagerPath, ManagerInterface, method, [DbusValue.Of(unit), DbusValue.Of(mode)], cancel));
 
     /// <summary>Creates a transient scope unit and returns the object path of its start job.</summary>
     /// <param name="properties">The scope's properties, as name and value pairs.</param>
@@ -171,7 +169,7 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
                 DbusValue.Of(unit), DbusValue.Of("fail"), new DbusValue.Array("(sv)", properties),
                 new DbusValue.Array("(sa(sv))", []),
             ],
-            cancel).ConfigureAwait(false));
+            cancel));
 
     /// <summary>Runs a daemon-reload unless systemd has already loaded the given drop-in. Units that start together
     /// thus share one reload, which takes seconds on a host with many units.</summary>
@@ -183,7 +181,7 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
     {
         try
         {
-            await _reloading.WaitAsync(cancel).ConfigureAwait(false);
+            await _reloading.WaitAsync(cancel);
         }
         catch (OperationCanceledException)
         {
@@ -192,11 +190,11 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
 
         try
         {
-            return await Read(connection, unit, path, cancel).ConfigureAwait(false)
+            return await Read(connection, unit, path, cancel)
                 is UnitReply<UnitState>.Answered { Value.DropIns: var known }
                 && known.Contains(file, StringComparer.Ordinal)
                 ? new UnitReply<string>.Answered("")
-                : await Reload(connection, cancel).ConfigureAwait(false);
+                : await Reload(connection, cancel);
         }
         finally
         {
@@ -230,7 +228,7 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
     }
 
     private static async Task<UnitReply<string>> Reload(DbusConnection connection, CancellationToken cancel) =>
-        await connection.Call(Name, ManagerPath, ManagerInterface, "Reload", [], cancel).ConfigureAwait(false) switch
+        await connection.Call(Name, ManagerPath, ManagerInterface, "Reload", [], cancel) switch
         {
             DbusReply.Answered => new UnitReply<string>.Answered(""),
             DbusReply.Refused refused => new UnitReply<string>.Refused(refused.Name, refused.Text),
@@ -241,18 +239,18 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
     private async Task<(DbusConnection? Connection, string Error)> OpenInTime()
     {
         using var limit = new CancellationTokenSource(s_openTimeout);
-        return await Open(limit.Token).ConfigureAwait(false);
+        return await Open(limit.Token);
     }
 
     private async Task<(DbusConnection? Connection, string Error)> Open(CancellationToken cancel)
     {
-        var (direct, error) = await DbusConnection.Open(PrivateSocket, isBus: false, cancel).ConfigureAwait(false);
+        var (direct, error) = await DbusConnection.Open(PrivateSocket, isBus: false, cancel);
         if (direct is not null)
         {
-            return await Subscribe(direct, PrivateSocket, cancel).ConfigureAwait(false);
+            return await Subscribe(direct, PrivateSocket, cancel);
         }
 
-        var (bus, busError) = await DbusConnection.Open(BusSocket, isBus: true, cancel).ConfigureAwait(false);
+        var (bus, busError) = await DbusConnection.Open(BusSocket, isBus: true, cancel);
         if (bus is null)
         {
             return (null, $"{error}; {busError}");
@@ -265,8 +263,7 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
         ])
         {
             var match = await bus.Call(
-                BusInterface, "/org/freedesktop/DBus", BusInterface, "AddMatch", [DbusValue.Of(rule)], cancel)
-                .ConfigureAwait(false);
+                BusInterface, "/org/freedesktop/DBus", BusInterface, "AddMatch", [DbusValue.Of(rule)], cancel);
             if (match is not DbusReply.Answered)
             {
                 bus.Dispose();
@@ -274,7 +271,7 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
             }
         }
 
-        return await Subscribe(bus, BusSocket, cancel).ConfigureAwait(false);
+        return await Subscribe(bus, BusSocket, cancel);
     }
 
     // On a direct connection systemd sends all signals anyway. Subscribe is needed on the bus, and also verifies that
@@ -282,7 +279,7 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
     private static async Task<(DbusConnection? Connection, string Error)> Subscribe(
         DbusConnection connection, string socket, CancellationToken cancel)
     {
-        if (await connection.Call(Name, ManagerPath, ManagerInterface, "Subscribe", [], cancel).ConfigureAwait(false)
+        if (await connection.Call(Name, ManagerPath, ManagerInterface, "Subscribe", [], cancel)
             is DbusReply.Lost lost)
         {
             connection.Dispose();
@@ -295,8 +292,7 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
     private static async Task<UnitReply<Dictionary<string, DbusValue>>> AllOf(
         DbusConnection connection, string path, string type, CancellationToken cancel)
     {
-        switch (await connection.Call(Name, path, PropertiesInterface, "GetAll", [DbusValue.Of(type)], cancel)
-            .ConfigureAwait(false))
+        switch (await connection.Call(Name, path, PropertiesInterface, "GetAll", [DbusValue.Of(type)], cancel))
         {
             case DbusReply.Answered { Body: [DbusValue.Array entries] }:
                 var all = new Dictionary<string, DbusValue>(StringComparer.Ordinal);
@@ -322,7 +318,7 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
         DbusConnection connection, UnitState state, string path, CancellationToken cancel)
     {
         var type = UnitNames.InterfaceOf(state.Name);
-        return type.Length > 0 && await AllOf(connection, path, type, cancel).ConfigureAwait(false)
+        return type.Length > 0 && await AllOf(connection, path, type, cancel)
             is UnitReply<Dictionary<string, DbusValue>>.Answered own
             ? state with
             {

@@ -43,7 +43,7 @@ internal sealed class SystemdScopes(string runFolder) : IDisposable
     {
         while (!limit.IsCancellationRequested)
         {
-            var (connection, _) = await _bus.Connect(limit).ConfigureAwait(false);
+            var (connection, _) = await _bus.Connect(limit);
             if (connection is null)
             {
                 return false;
@@ -58,14 +58,13 @@ internal sealed class SystemdScopes(string runFolder) : IDisposable
                 "UnitRemoved" => signal.TextAt(0) == unit,
                 _ => false,
             });
-            switch (await _bus.StartScope(connection, unit, properties, limit)
-                .ConfigureAwait(false))
+            switch (await _bus.StartScope(connection, unit, properties, limit))
             {
                 case UnitReply<string>.Answered job:
-                    return await IsDone(connection, watch, job.Value, limit).ConfigureAwait(false);
+                    return await IsDone(connection, watch, job.Value, limit);
                 case UnitReply<string>.Refused refused
                     when refused.Name.EndsWith(".UnitExists", StringComparison.Ordinal):
-                    await watch.Wait(s_askInterval, limit).ConfigureAwait(false);
+                    await watch.Wait(s_askInterval, limit);
                     break;
                 default:
                     return false;
@@ -80,7 +79,7 @@ internal sealed class SystemdScopes(string runFolder) : IDisposable
     {
         while (!limit.IsCancellationRequested && connection.LostBecause.Length == 0)
         {
-            await watch.Wait(s_limit, limit).ConfigureAwait(false);
+            await watch.Wait(s_limit, limit);
             while (watch.TryTake(out var signal))
             {
                 if (SystemdBus.JobOf(signal!) is { } ended && ended.Job == job)

@@ -17,21 +17,21 @@ internal static class UnitLookup
     public static async Task<UnitReply<(string Name, string Path)>> Find(
         SystemdBus bus, DbusConnection connection, string unit, CancellationToken cancel)
     {
-        var (name, path, reply) = (unit, "", await bus.Load(connection, unit, cancel).ConfigureAwait(false));
+        var (name, path, reply) = (unit, "", await bus.Load(connection, unit, cancel));
         if (reply is UnitReply<string>.Answered first)
         {
             path = first.Value;
-            switch (await bus.Read(connection, unit, path, cancel).ConfigureAwait(false))
+            switch (await bus.Read(connection, unit, path, cancel))
             {
                 case UnitReply<UnitState>.Answered { Value.Load: "not-found" }:
-                    name = OwnerOf(unit, await bus.Folders(connection, cancel).ConfigureAwait(false));
+                    name = OwnerOf(unit, await bus.Folders(connection, cancel));
                     break;
                 case UnitReply<UnitState>.Answered answered:
                     name = answered.Value.Name;
                     break;
             }
 
-            reply = name == unit ? reply : await bus.Load(connection, name, cancel).ConfigureAwait(false);
+            reply = name == unit ? reply : await bus.Load(connection, name, cancel);
         }
 
         return reply switch

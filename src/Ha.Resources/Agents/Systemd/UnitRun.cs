@@ -35,7 +35,7 @@ internal sealed class UnitRun(
     /// out before there is a result.</summary>
     public async Task<UnitStep.Answer?> OnOneConnection(TimeSpan lookInterval, int maxJobs)
     {
-        var (connection, error) = await bus.Connect(limit).ConfigureAwait(false);
+        var (connection, error) = await bus.Connect(limit);
         if (connection is null)
         {
             _trouble = error;
@@ -44,7 +44,7 @@ internal sealed class UnitRun(
 
         // Write the drop-in before systemd loads the unit, which avoids a daemon-reload.
         Add();
-        switch (await UnitLookup.Find(bus, connection, _unit, limit).ConfigureAwait(false))
+        switch (await UnitLookup.Find(bus, connection, _unit, limit))
         {
             case UnitReply<(string Name, string Path)>.Answered { Value: var (name, path) }:
                 if (name != _unit)
@@ -57,10 +57,10 @@ internal sealed class UnitRun(
                 Path = path;
                 using (var watch = SystemdBus.Watch(connection, _unit, path))
                 {
-                    var answer = await Loop(connection, path, watch, lookInterval, maxJobs).ConfigureAwait(false);
+                    var answer = await Loop(connection, path, watch, lookInterval, maxJobs);
                     if (isToStay && answer is { ExitCode: 7 })
                     {
-                        await TakeTriggersAlong(connection, "StopUnit").ConfigureAwait(false);
+                        await TakeTriggersAlong(connection, "StopUnit");
                     }
 
                     return answer is null ? null : Settle(answer);
@@ -92,8 +92,8 @@ internal sealed class UnitRun(
     {
         foreach (var trigger in _last!.Triggers.Where(one => !File.Exists(UnitDropIn.PathOf(runFolder, one))))
         {
-            if (await bus.Find(connection, trigger, limit).ConfigureAwait(false) is not UnitReply<string>.Answered path
-                || await bus.Read(connection, trigger, path.Value, limit).ConfigureAwait(false)
+            if (await bus.Find(connection, trigger, limit) is not UnitReply<string>.Answered path
+                || await bus.Read(connection, trigger, path.Value, limit)
                     is not UnitReply<UnitState>.Answered { Value: var state })
             {
                 continue;
@@ -102,7 +102,7 @@ internal sealed class UnitRun(
             var isUp = state.Active is not ("inactive" or "failed");
             if (method == "StopUnit" ? isUp : !isUp && state.FileState == "enabled")
             {
-                _ = await bus.Submit(connection, method, trigger, "ignore-dependencies", limit).ConfigureAwait(false);
+                _ = await bus.Submit(connection, method, trigger, "ignore-dependencies", limit);
                 _note = method == "StopUnit" ? $"stopped {trigger}, too: it starts {_unit}" : _note;
             }
         }
@@ -115,7 +115,7 @@ internal sealed class UnitRun(
         while (!limit.IsCancellationRequested && connection.LostBecause.Length == 0)
         {
             progress = AfterSignals(watch, progress);
-            switch (await bus.Read(connection, _unit, path, limit).ConfigureAwait(false))
+            switch (await bus.Read(connection, _unit, path, limit))
             {
                 case UnitReply<UnitState>.Answered answered:
                     _last = answered.Value;
@@ -136,7 +136,7 @@ internal sealed class UnitRun(
 
             if (action == "stop" && progress is UnitProgress.Fresh)
             {
-                await TakeTriggersAlong(connection, "StopUnit").ConfigureAwait(false);
+                await TakeTriggersAlong(connection, "StopUnit");
             }
 
             switch (UnitMachine.Next(action, _last!, progress))
@@ -146,7 +146,7 @@ internal sealed class UnitRun(
                 case UnitStep.Submit when ++_jobs > maxJobs:
                     return new UnitStep.Answer(1, $"{Situation}, after {maxJobs} jobs");
                 case UnitStep.Submit submit:
-                    var (asked, answerNow) = await Submit(connection, submit.Method, path).ConfigureAwait(false);
+                    var (asked, answerNow) = await Submit(connection, submit.Method, path);
                     if (asked is null)
                     {
                         return answerNow;
@@ -155,8 +155,8 @@ internal sealed class UnitRun(
                     progress = asked;
                     break;
                 default:
-                    await watch.Wait(lookInterval, limit).ConfigureAwait(false);
-                    progress = await AfterWait(connection, progress).ConfigureAwait(false);
+                    await watch.Wait(lookInterval, limit);
+                    progress = await AfterWait(connection, progress);
                     break;
             }
         }
@@ -168,26 +168,26 @@ internal sealed class UnitRun(
     // is resubmitted without dependencies.
     private async Task<UnitProgress> AfterWait(DbusConnection connection, UnitProgress progress) =>
         progress is UnitProgress.Asked && action == "stop" && !_isPastOrder
-            && await OwnUnitStops(connection).ConfigureAwait(false)
+            && await OwnUnitStops(connection)
             ? new UnitProgress.Fresh()
             : progress;
 
     private async Task<(UnitProgress? Asked, UnitStep.Answer? Answer)> Submit(
         DbusConnection connection, string method, string path)
     {
-        if (method != "StopUnit" && await LoadDropIn(connection, path).ConfigureAwait(false) is { } refusal)
+        if (method != "StopUnit" && await LoadDropIn(connection, path) is { } refusal)
         {
             return (null, refusal);
         }
 
         if (action == "start" && method == "StartUnit")
         {
-            await TakeTriggersAlong(connection, method).ConfigureAwait(false);
+            await TakeTriggersAlong(connection, method);
         }
 
-        _isPastOrder = method == "StopUnit" && await OwnUnitStops(connection).ConfigureAwait(false);
+        _isPastOrder = method == "StopUnit" && await OwnUnitStops(connection);
         var mode = _isPastOrder ? "ignore-dependencies" : "replace";
-        switch (await bus.Submit(connection, method, _unit, mode, limit).ConfigureAwait(false))
+        switch (await bus.Submit(connection, method, _unit, mode, limit))
         {
             case UnitReply<string>.Answered job:
                 return (new UnitProgress.Asked(job.Value), null);
@@ -210,7 +210,7 @@ internal sealed class UnitRun(
             return null;
         }
 
-        switch (await bus.ReloadFor(connection, _unit, path, file, limit).ConfigureAwait(false))
+        switch (await bus.ReloadFor(connection, _unit, path, file, limit))
         {
             case UnitReply<string>.Refused refused:
                 _note = $"systemd does not read the cluster's addition to {_unit}: {refused.Text}";
@@ -226,8 +226,8 @@ internal sealed class UnitRun(
     // While ha.service is stopping, a normally ordered stop job would deadlock: the job waits for the daemon to exit,
     // and the daemon waits for the job.
     private async Task<bool> OwnUnitStops(DbusConnection connection) =>
-        await bus.Find(connection, UnitDropIn.OwnUnit, limit).ConfigureAwait(false) is UnitReply<string>.Answered own
-        && await bus.Read(connection, UnitDropIn.OwnUnit, own.Value, limit).ConfigureAwait(false)
+        await bus.Find(connection, UnitDropIn.OwnUnit, limit) is UnitReply<string>.Answered own
+        && await bus.Read(connection, UnitDropIn.OwnUnit, own.Value, limit)
             is UnitReply<UnitState>.Answered { Value.Active: "deactivating" };
 
     private static UnitProgress AfterSignals(DbusWatch watch, UnitProgress progress)

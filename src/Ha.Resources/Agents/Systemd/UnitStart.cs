@@ -26,7 +26,7 @@ public static class UnitStart
         {
             var end = await ChildProcess.Run(
                 Program, [Program, "--quiet", order, Unit],
-                new Dictionary<string, string>(StringComparer.Ordinal), "", s_limit, cancel, 1024).ConfigureAwait(false);
+                new Dictionary<string, string>(StringComparer.Ordinal), "", s_limit, cancel, 1024);
             if (end.ExitCode != 0)
             {
                 return false;

@@ -46,7 +46,7 @@ internal sealed class UnitWatch
     {
         using (var watch = connection.Watch(Hear))
         {
-            await watch.Wait(Timeout.InfiniteTimeSpan, CancellationToken.None).ConfigureAwait(false);
+            await watch.Wait(Timeout.InfiniteTimeSpan, CancellationToken.None);
         }
 
         foreach (var path in _resources.Keys)

@@ -32,7 +32,7 @@ internal static class AddressAnnouncer
                 if (after > before)
                 {
 #pragma warning disable RS0030 // The network's time is real time.
-                    await Task.Delay(after - before, cancel).ConfigureAwait(false);
+                    await Task.Delay(after - before, cancel);
 #pragma warning restore RS0030
                     before = after;
                 }

@@ -28,7 +28,7 @@ internal sealed class WorkloadKnock(WorkloadPlan plan, TimeProvider time)
     /// <summary>Waits until the host accepts a TCP connection on the port.</summary>
     public async Task At((string Host, int Port) host, CancellationToken cancel)
     {
-        while (!await Once(host).WaitAsync(cancel).ConfigureAwait(false))
+        while (!await Once(host).WaitAsync(cancel))
         {
             // Retry: no node holds the virtual IP at the moment, or the packet went to its previous holder.
         }
@@ -44,7 +44,7 @@ internal sealed class WorkloadKnock(WorkloadPlan plan, TimeProvider time)
         var began = time.GetTimestamp();
         try
         {
-            await socket.ConnectAsync(host.Host, host.Port, patience.Token).ConfigureAwait(false);
+            await socket.ConnectAsync(host.Host, host.Port, patience.Token);
             _patience = Within(time.GetElapsedTime(began) * Margin);
             _isAnswered = true;
             return true;
@@ -56,7 +56,7 @@ internal sealed class WorkloadKnock(WorkloadPlan plan, TimeProvider time)
         }
         catch (SocketException)
         {
-            await Task.Delay(plan.ReconnectDelay, time, CancellationToken.None).ConfigureAwait(false);
+            await Task.Delay(plan.ReconnectDelay, time, CancellationToken.None);
             return false;
         }
     }

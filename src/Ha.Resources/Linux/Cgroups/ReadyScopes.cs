@@ -112,8 +112,7 @@ internal sealed class ReadyScopes(SystemdScopes scopes, Func<string, string> fol
         {
             await ChildProcess.Run(
                 "/bin/sleep", ["sleep", $"{SleepSeconds}"], ReadOnlyDictionary<string, string>.Empty, "", s_usable * 2,
-                CancellationToken.None, 0, null, resource, group: new OperationGroup(hasGate: false, Seat))
-                .ConfigureAwait(false);
+                CancellationToken.None, 0, null, resource, group: new OperationGroup(hasGate: false, Seat));
         }
         finally
         {

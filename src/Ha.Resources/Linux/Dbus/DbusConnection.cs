@@ -52,8 +52,8 @@ internal sealed partial class DbusConnection : IDisposable
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancel).ConfigureAwait(false);
-            var refusal = await Greet(socket, cancel).ConfigureAwait(false);
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancel);
+            var refusal = await Greet(socket, cancel);
             if (refusal.Length > 0)
             {
                 socket.Dispose();
@@ -74,7 +74,7 @@ internal sealed partial class DbusConnection : IDisposable
         }
 
         var hello = await connection.Call(
-            BusName, "/org/freedesktop/DBus", BusName, "Hello", [], cancel).ConfigureAwait(false);
+            BusName, "/org/freedesktop/DBus", BusName, "Hello", [], cancel);
         if (hello is DbusReply.Answered)
         {
             return (connection, "");
@@ -112,8 +112,8 @@ internal sealed partial class DbusConnection : IDisposable
                     Member = member,
                     Body = body,
                 }),
-                cancel).ConfigureAwait(false);
-            return await answered.WaitAsync(cancel).ConfigureAwait(false);
+                cancel);
+            return await answered.WaitAsync(cancel);
         }
         catch (OperationCanceledException)
         {
@@ -127,7 +127,7 @@ internal sealed partial class DbusConnection : IDisposable
     {
         try
         {
-            return await answer.WaitAsync(limit).ConfigureAwait(false);
+            return await answer.WaitAsync(limit);
         }
         catch (TimeoutException)
         {
@@ -159,12 +159,12 @@ internal sealed partial class DbusConnection : IDisposable
     // A partly written message would corrupt the stream, so an interrupted write closes the connection.
     private async Task Write(byte[] message, CancellationToken cancel)
     {
-        await _writing.WaitAsync(cancel).ConfigureAwait(false);
+        await _writing.WaitAsync(cancel);
         try
         {
             for (var sent = 0; sent < message.Length;)
             {
-                sent += await _socket.SendAsync(message.AsMemory(sent), cancel).ConfigureAwait(false);
+                sent += await _socket.SendAsync(message.AsMemory(sent), cancel);
             }
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException or ObjectDisposedException)
@@ -183,7 +183,7 @@ internal sealed partial class DbusConnection : IDisposable
         var reason = "the other side closed it";
         try
         {
-            while (await Fill(_socket, prefix, CancellationToken.None).ConfigureAwait(false))
+            while (await Fill(_socket, prefix, CancellationToken.None))
             {
                 if (!DbusCodec.TryLength(prefix, out var length, out reason))
                 {
@@ -193,7 +193,7 @@ internal sealed partial class DbusConnection : IDisposable
                 var bytes = new byte[length];
                 prefix.CopyTo(bytes, 0);
                 reason = "the other side closed it in the middle of a message";
-                if (!await Fill(_socket, bytes.AsMemory(prefix.Length), CancellationToken.None).ConfigureAwait(false)
+                if (!await Fill(_socket, bytes.AsMemory(prefix.Length), CancellationToken.None)
                     || !DbusCodec.TryDecode(bytes, out var message, out reason, UnreadSignal))
                 {
                     break;
@@ -259,10 +259,10 @@ internal sealed partial class DbusConnection : IDisposable
     {
         var user = Geteuid().ToString(CultureInfo.InvariantCulture);
         var hex = Convert.ToHexStringLower(Encoding.ASCII.GetBytes(user));
-        await socket.SendAsync(Encoding.ASCII.GetBytes($"\0AUTH EXTERNAL {hex}\r\nBEGIN\r\n"), cancel).ConfigureAwait(false);
+        await socket.SendAsync(Encoding.ASCII.GetBytes($"\0AUTH EXTERNAL {hex}\r\nBEGIN\r\n"), cancel);
         var line = new StringBuilder();
         var one = new byte[1];
-        while (line.Length < MaxGreetingBytes && await Fill(socket, one, cancel).ConfigureAwait(false))
+        while (line.Length < MaxGreetingBytes && await Fill(socket, one, cancel))
         {
             if (one[0] == (byte)'\n')
             {
@@ -282,7 +282,7 @@ internal sealed partial class DbusConnection : IDisposable
     {
         for (var filled = 0; filled < room.Length;)
         {
-            var count = await socket.ReceiveAsync(room[filled..], cancel).ConfigureAwait(false);
+            var count = await socket.ReceiveAsync(room[filled..], cancel);
             if (count == 0)
             {
                 return false;
@@ -315,7 +315,7 @@ internal sealed class DbusWatch(Func<DbusMessage, bool> wanted, int room, Action
         time.CancelAfter(limit);
         try
         {
-            await _signals.Reader.WaitToReadAsync(time.Token).ConfigureAwait(false);
+            await _signals.Reader.WaitToReadAsync(time.Token);
         }
         catch (OperationCanceledException)
         {
