@@ -29,7 +29,7 @@ public static class FencingFacts
     {
         var configuration = cib.Configuration;
         if (!configuration.Constraints.Any(constraint => constraint is LocationConstraint)
-            && configuration.Property("symmetric-cluster") is not ("false" or "no" or "off"))
+            && !BooleanText.IsFalse(configuration.Property("symmetric-cluster")))
         {
             return [];
         }

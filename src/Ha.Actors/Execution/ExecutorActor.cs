@@ -380,7 +380,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         }
 
         var isFatal = !_view!.Cib.Configuration.Properties.SelectMany(set => set.Values).Any(pair =>
-            pair.Name == "start-failure-is-fatal" && pair.Value is "false" or "no" or "off");
+            pair.Name == "start-failure-is-fatal" && BooleanText.IsFalse(pair.Value));
         var change = ResultMachine.Record(intent, result, _self, isFatal, Now);
         if (_alone is not null)
         {

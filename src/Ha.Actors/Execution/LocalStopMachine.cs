@@ -92,7 +92,7 @@ public static class LocalStopMachine
         agent is { Class: "ha", Type: "virtual-router" }
         && (parameters.GetValueOrDefault("class") ?? "free") is "free" or ""
         && (parameters.GetValueOrDefault("without_quorum") ?? "keep") is "keep" or ""
-        && alone.Configuration.Property("stop-all-resources") is not "true";
+        && !BooleanText.IsTrue(alone.Configuration.Property("stop-all-resources"));
 
     /// <summary>Returns true if other nodes may start this node's resources without fencing it: fencing is disabled and
     /// a host is unreachable. If all hosts are reachable, only a daemon is missing, as during an upgrade, and there is

@@ -177,7 +177,7 @@ internal static class StatusView
 
     /// <summary>True if the whole cluster is in maintenance mode.</summary>
     public static bool IsPaused(Cib cib) =>
-        cib.Configuration.Property("maintenance-mode") is "true" or "yes" or "on" or "1";
+        BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"));
 
     // Until nodes are configured, lists the cluster engine's members.
     private static List<NodeReply> NodesOf(ReplicaView view, Plan plan, string coordinator) => plan.Nodes.IsEmpty

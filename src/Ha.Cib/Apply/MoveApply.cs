@@ -40,7 +40,7 @@ internal static class MoveApply
             .Append(resourceId)
             .ToHashSet(StringComparer.Ordinal);
         var isByRole = cib.Configuration.Resources.Any(resource =>
-            resource.Id == resourceId && resource is Clone { IsPromotable: true });
+            resource.Id == resourceId && resource is Clone clone && IsPromotable(clone));
         return cib.Status.Nodes
             .Where(state => state.History.Any(history => ids.Contains(OperationApply.Bare(history.ResourceId))
                 && (isByRole ? ActivityChecks.WasPromoted(history) : ActivityChecks.WasActive(history))))
@@ -48,4 +48,9 @@ internal static class MoveApply
             .Order(StringComparer.Ordinal)
             .ToValueList();
     }
+
+    // Not Clone.IsPromotable: released versions accept only lowercase here, and every node of a cluster with mixed
+    // versions must compute the same state from the same log entry.
+    private static bool IsPromotable(Clone clone) => clone.IsLegacyPromotable || clone.Meta.Any(set =>
+        set.Values.Any(pair => pair is { Name: "promotable", Value: "true" or "yes" or "on" or "y" or "1" }));
 }

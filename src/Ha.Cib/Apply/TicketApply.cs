@@ -29,8 +29,8 @@ internal static class TicketApply
     private static Ticket Of(string id, ValueMap<string> attributes) => new()
     {
         Id = id,
-        IsGranted = CibScope.TruthOf(attributes.GetValueOrDefault("granted") ?? "") ?? false,
-        IsStandby = CibScope.TruthOf(attributes.GetValueOrDefault("standby") ?? "") ?? false,
+        IsGranted = BooleanText.Parse(attributes.GetValueOrDefault("granted") ?? "") ?? false,
+        IsStandby = BooleanText.Parse(attributes.GetValueOrDefault("standby") ?? "") ?? false,
         LastGranted = long.TryParse(
             attributes.GetValueOrDefault("last-granted"), NumberStyles.None, CultureInfo.InvariantCulture, out var at)
                 ? at : null,

@@ -153,7 +153,7 @@ internal static class ConfigurationChecks
             .Where(primitive => primitive.IsFencingDevice).ToList();
         var off = configuration.Properties.SelectMany(set => set.Values)
             .FirstOrDefault(pair => pair.Name == "fencing-enabled");
-        if (HoconUnits.Boolean(off.Value ?? "true") == false)
+        if (BooleanText.IsFalse(off.Value))
         {
             diagnostics.Warning(
                 "HA2105", PlaceOf(off.Origin), "fencing is switched off: after a split, data may be destroyed",

@@ -142,7 +142,7 @@ public static class AgentMetadataChecks
 
     // Agents accept more spellings of booleans than HOCON does.
     private static bool IsBoolean(string value) =>
-        HoconUnits.Boolean(value.ToLowerInvariant()) is not null || value is "1" or "0" or "y" or "n" or "Y" or "N";
+        BooleanText.Parse(value) is not null;
 
     private static bool IsSet(AgentParameter parameter, AgentMetadata metadata, List<NameValue> set) =>
         set.Exists(pair => pair.Name == parameter.Name)

@@ -52,7 +52,7 @@ public sealed record Configuration
 
     /// <summary>True unless fencing-enabled, or its old name stonith-enabled, is turned off.</summary>
     public bool IsFencingEnabled =>
-        (Property("fencing-enabled") ?? Property("stonith-enabled")) is not ("false" or "no" or "off");
+        !BooleanText.IsFalse(Property("fencing-enabled") ?? Property("stonith-enabled"));
 
     /// <summary>Returns the value of a cluster option without evaluating rules, or null if it is not set.</summary>
     public string? Property(string name) => Properties.Winner(name);

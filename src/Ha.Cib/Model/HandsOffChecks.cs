@@ -11,8 +11,8 @@ public static class HandsOffChecks
     /// <param name="node">The node on which the action would run.</param>
     public static bool IsUnmanaged(Cib cib, string resourceId, string node)
     {
-        if (IsOn(cib.Configuration.Property("maintenance-mode"))
-            || cib.Configuration.Nodes.Any(known => known.Name == node && IsOn(Said(known.Attributes, "maintenance"))))
+        if (BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"))
+            || cib.Configuration.Nodes.Any(known => known.Name == node && BooleanText.IsTrue(Said(known.Attributes, "maintenance"))))
         {
             return true;
         }
@@ -20,7 +20,7 @@ public static class HandsOffChecks
         var meta = MetaOf(cib.Configuration, resourceId);
         var managed = meta.Select(sets => Said(sets, "is-managed")).FirstOrDefault(value => value is not null);
         var maintenance = meta.Select(sets => Said(sets, "maintenance")).FirstOrDefault(value => value is not null);
-        return IsOn(maintenance) || (managed is not null && !IsOn(managed));
+        return BooleanText.IsTrue(maintenance) || BooleanText.IsFalse(managed);
     }
 
     /// <summary>Returns a primitive's meta attribute sets in order of precedence: its own, its template's, those of its
@@ -53,6 +53,4 @@ public static class HandsOffChecks
     internal static string? Said(ValueList<AttributeSet> sets, string name) =>
         sets.Where(set => set.Rule is null).SelectMany(set => set.Values)
             .FirstOrDefault(pair => pair.Name == name).Value;
-
-    private static bool IsOn(string? value) => value is "true" or "yes" or "on" or "y" or "1";
 }

@@ -126,7 +126,7 @@ public sealed record Clone : Resource
     /// <summary>True if the clone is promotable according to its own meta attributes or its legacy element. Defaults
     /// and rules are not evaluated.</summary>
     public bool IsPromotable => IsLegacyPromotable || Meta.Any(set => set.Values.Any(pair =>
-        pair is { Name: "promotable", Value: "true" or "yes" or "on" or "y" or "1" }));
+        pair.Name == "promotable" && BooleanText.IsTrue(pair.Value)));
 }
 
 /// <summary>A Pacemaker bundle: a container with its network, its storage and optionally a primitive inside.</summary>

@@ -125,7 +125,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
     public bool? Truth(CibElement element, string attribute)
     {
         var text = element[attribute];
-        var value = text is null ? null : TruthOf(text);
+        var value = text is null ? null : BooleanText.Parse(text);
         if (text is not null && value is null)
         {
             Warning("HA4016", element, $"its {attribute} '{text}' is not true or false; the default holds");
@@ -188,14 +188,6 @@ internal sealed class CibScope(DiagnosticList diagnostics)
 
         return text is not null && IntervalText.TryParse(text, out var length) ? length : TimeSpan.Zero;
     }
-
-    /// <summary>Parses a boolean as Pacemaker does, ignoring case; null if the text is not a boolean.</summary>
-    public static bool? TruthOf(string text) => text.ToLowerInvariant() switch
-    {
-        "true" or "yes" or "on" or "y" or "1" => true,
-        "false" or "no" or "off" or "n" or "0" => false,
-        _ => null,
-    };
 
     private static Score ParsedScore(string text) => Score.TryParse(text.Trim(), out var score) ? score : Score.Zero;
 

@@ -66,7 +66,7 @@ internal static class StatusXml
             return (null, 0);
         }
 
-        if (CibScope.TruthOf(text) is { } truth)
+        if (BooleanText.Parse(text) is { } truth)
         {
             return (truth, 0);
         }
@@ -87,7 +87,7 @@ internal static class StatusXml
 
     // Accepts a boolean, or a number, where nonzero means true.
     private static bool IsSet(string? text) =>
-        text is not null && (CibScope.TruthOf(text) ?? (long.TryParse(text, out var number) && number != 0));
+        text is not null && (BooleanText.Parse(text) ?? (long.TryParse(text, out var number) && number != 0));
 
     private static ValueList<ResourceHistory> HistoryOf(CibScope scope, CibElement node)
     {

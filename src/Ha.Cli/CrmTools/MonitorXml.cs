@@ -94,9 +94,9 @@ internal static class MonitorXml
         Number(xml, "resources_configured", options.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>().Count());
         xml.WriteStartElement("cluster_options");
         Write(xml, "stonith-enabled", options.IsFencingEnabled);
-        Write(xml, "symmetric-cluster", options.Property("symmetric-cluster") is not ("false" or "no" or "off"));
+        Write(xml, "symmetric-cluster", !BooleanText.IsFalse(options.Property("symmetric-cluster")));
         xml.WriteAttributeString("no-quorum-policy", options.Property("no-quorum-policy") ?? "stop");
-        Write(xml, "maintenance-mode", options.Property("maintenance-mode") is "true" or "yes" or "on");
+        Write(xml, "maintenance-mode", BooleanText.IsTrue(options.Property("maintenance-mode")));
         xml.WriteEndElement();
         xml.WriteEndElement();
     }
@@ -115,8 +115,8 @@ internal static class MonitorXml
         xml.WriteAttributeString("name", node.Name);
         xml.WriteAttributeString("id", node.Id);
         Write(xml, "online", ClusterTools.IsMember(cib, node.Name));
-        Write(xml, "standby", AttributeTools.Value(cib, node.Name, "standby") is "on" or "true");
-        Write(xml, "maintenance", AttributeTools.Value(cib, node.Name, "maintenance") is "true");
+        Write(xml, "standby", BooleanText.IsTrue(AttributeTools.Value(cib, node.Name, "standby")));
+        Write(xml, "maintenance", BooleanText.IsTrue(AttributeTools.Value(cib, node.Name, "maintenance")));
         Write(xml, "pending", state is { IsMember: true, Join: not "member" });
         Write(xml, "unclean", state is { Expected: "member", IsMember: false });
         Write(xml, "is_dc", cib.FindCoordinator()?.Name == node.Name);

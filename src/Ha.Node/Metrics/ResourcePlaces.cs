@@ -30,7 +30,7 @@ internal sealed class ResourcePlaces
         }
 
         _known = configuration;
-        var isAllStopped = configuration.Property("stop-all-resources") is "true" or "yes" or "on" or "1";
+        var isAllStopped = BooleanText.IsTrue(configuration.Property("stop-all-resources"));
         var left = _places.Keys.ToHashSet(StringComparer.Ordinal);
         foreach (var top in configuration.Resources)
         {

@@ -268,5 +268,5 @@ internal static class LiveInput
     }
 
     private static bool IsStartupFencing(Configuration configuration) =>
-        configuration.Property("startup-fencing") is not ("false" or "no" or "off" or "n" or "0");
+        !BooleanText.IsFalse(configuration.Property("startup-fencing"));
 }

@@ -130,12 +130,12 @@ public static class RehearsalAdvice
     }
 
     private static bool IsSet(RehearsalSubject subject, string name, string other) =>
-        (subject.Configuration.Quorum.GetValueOrDefault(name) ?? subject.Configuration.Quorum.GetValueOrDefault(other))
-        is "true" or "yes" or "on" or "1";
+        BooleanText.IsTrue(subject.Configuration.Quorum.GetValueOrDefault(name)
+            ?? subject.Configuration.Quorum.GetValueOrDefault(other));
 
     private static bool SaysNo(RehearsalSubject subject, string name, string other) =>
-        (subject.Configuration.Quorum.GetValueOrDefault(name) ?? subject.Configuration.Quorum.GetValueOrDefault(other))
-        is "false" or "no" or "off" or "0";
+        BooleanText.IsFalse(subject.Configuration.Quorum.GetValueOrDefault(name)
+            ?? subject.Configuration.Quorum.GetValueOrDefault(other));
 
     private static IEnumerable<Advice> Places(RehearsalSubject subject)
     {
@@ -162,7 +162,7 @@ public static class RehearsalAdvice
         var about = configuration.Constraints.OfType<LocationConstraint>()
             .Where(location => location.Resource is { } id && owners.Contains(id) && location.Node is not null
                 && location.Role is null or "Started").ToList();
-        var isOptIn = configuration.Property("symmetric-cluster") is "false" or "no" or "off";
+        var isOptIn = BooleanText.IsFalse(configuration.Property("symmetric-cluster"));
         var isBanned = about.Any(location => location.Node == host && IsMinusInfinity(location.Score));
         return !isBanned && (!isOptIn || about.Any(location => location.Node == host && !IsNegative(location.Score)));
     }

@@ -157,7 +157,7 @@ public sealed record RehearsalSubject
     private static IEnumerable<RehearsedResource> Read(Configuration configuration, Resource resource)
     {
         var (child, isPromotable) = resource is Clone clone
-            ? (clone.Child, clone.IsLegacyPromotable || Says(clone.Meta, "promotable", "true"))
+            ? (clone.Child, clone.IsPromotable)
             : (resource, false);
         IEnumerable<Primitive> primitives = child switch
         {
@@ -193,7 +193,7 @@ public sealed record RehearsalSubject
             ?? s_operationTimeout;
         var monitors = primitive.Operations
             .Where(operation => operation.Name == "monitor" && operation.Interval > TimeSpan.Zero
-                && operation.Attributes.GetValueOrDefault("enabled") is not ("false" or "no" or "off"))
+                && !BooleanText.IsFalse(operation.Attributes.GetValueOrDefault("enabled")))
             .Select(operation => operation.Interval).ToList();
         return new RehearsedResource(primitive.Id, IsPromoted: false)
         {

@@ -76,7 +76,8 @@ public static class VirtualRouterChecks
     private static void CheckFencing(
         Configuration configuration, Primitive primitive, ClusterRouter router, DiagnosticList diagnostics)
     {
-        var hasDevice = configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles).Any(device => device.IsFencingDevice);
+        var hasDevice = configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles).Any(
+            device => device.IsFencingDevice);
         if (router.Class == "fenced" && (!configuration.IsFencingEnabled || !hasDevice))
         {
             diagnostics.Error(
@@ -106,7 +107,7 @@ public static class VirtualRouterChecks
     }
 
     private static bool IsPromotable(Clone clone) =>
-        clone.Meta.SelectMany(set => set.Values).Any(pair => pair is { Name: "promotable", Value: "true" });
+        clone.Meta.SelectMany(set => set.Values).Any(pair => pair.Name == "promotable" && BooleanText.IsTrue(pair.Value));
 
     private static IEnumerable<string> Ids(Resource resource) => resource switch
     {

@@ -117,7 +117,7 @@ internal static class ImportedValues
         switch (definition.Kind)
         {
             case ValueKind.Boolean:
-                return CibScope.TruthOf(trimmed) switch
+                return BooleanText.Parse(trimmed) switch
                 {
                     null => null,
                     true => "true",

@@ -129,7 +129,7 @@ internal static class ActionMeta
             timeout = ofDevice;
         }
 
-        meta["timeout"] = Number(Texts.Milliseconds(timeout) ?? 20_000);
+        meta["timeout"] = Number(ValueText.Milliseconds(timeout, otherwise: 20_000));
         SetStartDelay(run, meta, intervalMs);
     }
 
@@ -138,7 +138,7 @@ internal static class ActionMeta
     {
         if (meta.TryGetValue("start-delay", out var delay))
         {
-            meta["start-delay"] = Number(Texts.Milliseconds(delay) ?? 0);
+            meta["start-delay"] = Number(ValueText.Milliseconds(delay, otherwise: 0));
         }
         else if (meta.TryGetValue("interval-origin", out var origin) && intervalMs > 0
             && DateTimeOffset.TryParse(

@@ -1,3 +1,4 @@
+using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
@@ -16,7 +17,7 @@ internal static class GroupConstraints
             run, group, Tasks.Start, group, Tasks.Started, OrderKind.UnrunnableFirstBlocks);
 
         var shape = new Shape(
-            IsOrdered: Texts.Truth(group.Meta.GetValueOrDefault("ordered"), otherwise: true),
+            IsOrdered: BooleanText.Parse(group.Meta.GetValueOrDefault("ordered"), otherwise: true),
             IsPromotable: group.Top().IsPromotable);
         PolicyResource? previous = null;
         PolicyResource? lastActive = null;

@@ -1,5 +1,6 @@
 using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Actions;
 
@@ -61,12 +62,12 @@ internal static class OperationDefinitions
         (int)Math.Min(operation.Interval.TotalMilliseconds, int.MaxValue);
 
     public static bool IsEnabled(OperationDefinition operation) =>
-        Texts.Truth(operation.Attributes.GetValueOrDefault("enabled"), otherwise: true);
+        BooleanText.Parse(operation.Attributes.GetValueOrDefault("enabled"), otherwise: true);
 
     /// <summary>Returns the operation's configured role. Unknown means that none is set, which for a monitor covers any
     /// active role except Promoted.</summary>
     public static Role RoleOf(OperationDefinition operation) =>
-        Texts.RoleOf(operation.Attributes.GetValueOrDefault("role"));
+        ValueText.RoleOf(operation.Attributes.GetValueOrDefault("role"));
 
     /// <summary>Returns true if the action is a monitor for the Stopped role, which verifies that the resource is not
     /// running.</summary>

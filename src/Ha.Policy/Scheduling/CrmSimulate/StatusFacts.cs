@@ -228,7 +228,7 @@ internal static class StatusFacts
 
     /// <summary>Returns true for an internally generated resource, which is not shown.</summary>
     public static bool IsHidden(PolicyResource resource) =>
-        ValueText.Truth(resource.Meta.GetValueOrDefault("internal"), false);
+        BooleanText.Parse(resource.Meta.GetValueOrDefault("internal"), false);
 
     /// <summary>Returns the ID to display: the configured ID, plus the instance number for a globally unique
     /// clone.</summary>

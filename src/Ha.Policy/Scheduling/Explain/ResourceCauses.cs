@@ -108,7 +108,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             return new Why(Cause.MaintenanceCluster, Text, SettingOrigins.OfOption(run, "maintenance-mode"));
         }
 
-        if (ValueText.Truth(resource.Meta.GetValueOrDefault("maintenance"), false))
+        if (BooleanText.Parse(resource.Meta.GetValueOrDefault("maintenance"), false))
         {
             return new Why(Cause.MaintenanceResource, Text, SettingOrigins.OfMeta(run, resource, "maintenance"));
         }
@@ -118,7 +118,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             return new Why(Cause.MaintenanceNode, Text);
         }
 
-        return resource.Meta.TryGetValue("is-managed", out var said) && !ValueText.Truth(said, true)
+        return resource.Meta.TryGetValue("is-managed", out var said) && !BooleanText.Parse(said, true)
             ? new Why(Cause.Unmanaged, Text, SettingOrigins.OfMeta(run, resource, "is-managed"))
             : WithoutFencing() ?? new Why(Cause.Unmanaged, Text);
     }
@@ -126,8 +126,8 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
     /// <summary>Returns true if the resource is unmanaged only because the daemon on its node is restarting.</summary>
     public static bool WaitsForProgram(PolicyRun run, PolicyResource resource) =>
         run is { IsLive: true, Options.IsInMaintenance: false } && resource.ActiveOn.Exists(node => node.IsPending)
-        && !ValueText.Truth(resource.Meta.GetValueOrDefault("maintenance"), false)
-        && ValueText.Truth(resource.Meta.GetValueOrDefault("is-managed"), true);
+        && !BooleanText.Parse(resource.Meta.GetValueOrDefault("maintenance"), false)
+        && BooleanText.Parse(resource.Meta.GetValueOrDefault("is-managed"), true);
 
     // If fencing is enabled but no fence device is configured, the scheduler leaves all resources unmanaged.
     private Why? WithoutFencing()

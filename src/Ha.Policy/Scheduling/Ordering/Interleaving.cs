@@ -1,3 +1,4 @@
+using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Actions;
 using Ha.Policy.Scheduling.Model;
 using Ha.Policy.Scheduling.Unpack;
@@ -18,7 +19,7 @@ internal static class Interleaving
 
         // For stop and demote the ordering is inverted, so the interleave setting of the "first" resource applies.
         var decides = then.Is(Tasks.Stop) || then.Is(Tasks.Demote) ? first.Resource : then.Resource;
-        return decides.Clone?.IsInterleaved ?? ValueText.Truth(decides.Meta.GetValueOrDefault("interleave"), false);
+        return decides.Clone?.IsInterleaved ?? BooleanText.Parse(decides.Meta.GetValueOrDefault("interleave"), false);
     }
 
     public static Changed Update(

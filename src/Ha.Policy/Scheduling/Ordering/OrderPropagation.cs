@@ -1,3 +1,4 @@
+using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Model;
 using Ha.Policy.Scheduling.Unpack;
 
@@ -170,7 +171,7 @@ internal sealed class OrderPropagation(PolicyRun run)
         // A bundle has no pseudo-action for completed notifications; only its bundled clone has one.
         var ended = EndOf(action.Task);
         if (ended is null
-            || (clone.Bundle is not null && ValueText.Truth(clone.Meta.GetValueOrDefault("notify"), false)))
+            || (clone.Bundle is not null && BooleanText.Parse(clone.Meta.GetValueOrDefault("notify"), false)))
         {
             return action;
         }

@@ -1,3 +1,4 @@
+using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Model;
 using Ha.Policy.Scheduling.Unpack;
 
@@ -108,7 +109,7 @@ internal static class ProbeOrders
 
         PolicyResource? compatible = null;
         var isInterleaved = after.Resource is { IsCollective: true } clone
-            && (clone.Clone?.IsInterleaved ?? ValueText.Truth(clone.Meta.GetValueOrDefault("interleave"), false));
+            && (clone.Clone?.IsInterleaved ?? BooleanText.Parse(clone.Meta.GetValueOrDefault("interleave"), false));
         if (isInterleaved)
         {
             compatible = Interleaving.Compatible(run, probe.Resource!, after.Resource!, Role.Unknown, isCurrent: false);

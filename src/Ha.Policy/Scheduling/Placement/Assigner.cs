@@ -1,3 +1,4 @@
+using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Explain;
 using Ha.Policy.Scheduling.Model;
 using Ha.Policy.Scheduling.Unpack;
@@ -197,7 +198,7 @@ internal sealed class Assigner(PolicyRun run)
     /// <summary>Returns true if a group's members must run on the same node, which is the case unless the deprecated
     /// meta attribute "collocated" is false.</summary>
     public static bool IsColocated(PolicyResource group) =>
-        ValueText.Truth(group.Meta.GetValueOrDefault("collocated"), true);
+        BooleanText.Parse(group.Meta.GetValueOrDefault("collocated"), true);
 
     // A remote node whose connection is assigned counts as online for the resources assigned later, regardless of its
     // current state.

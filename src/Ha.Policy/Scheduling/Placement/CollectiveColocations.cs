@@ -1,3 +1,4 @@
+using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Model;
 using Ha.Policy.Scheduling.Ordering;
 using Ha.Policy.Scheduling.Unpack;
@@ -151,7 +152,7 @@ internal static class CollectiveColocations
     }
 
     private static bool IsInterleaved(PolicyResource resource) =>
-        resource.Clone?.IsInterleaved ?? ValueText.Truth(resource.Meta.GetValueOrDefault("interleave"), false);
+        resource.Clone?.IsInterleaved ?? BooleanText.Parse(resource.Meta.GetValueOrDefault("interleave"), false);
 
     private static int MaxPerNode(PolicyResource resource) =>
         resource.Clone?.NodeMax ?? resource.Bundle?.ReplicasPerHost ?? 1;

@@ -94,7 +94,7 @@ internal static class Locations
     // a score of 0.
     private static void ApplyToGroup(PolicyLocation location, PolicyResource group)
     {
-        var isColocated = ValueText.Truth(group.Meta.GetValueOrDefault("collocated"), true);
+        var isColocated = BooleanText.Parse(group.Meta.GetValueOrDefault("collocated"), true);
         ApplyOwn(location, group, withScores: true);
         for (var index = 0; index < group.Children.Count; index++)
         {

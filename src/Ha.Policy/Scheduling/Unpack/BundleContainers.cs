@@ -18,7 +18,7 @@ internal static class BundleContainers
     public static string HostEntries(Bundle bundle, string[] addresses)
     {
         var text = new StringBuilder();
-        if (!ValueText.Truth(bundle.Network?.GetValueOrDefault("add-host"), true))
+        if (!BooleanText.Parse(bundle.Network?.GetValueOrDefault("add-host"), true))
         {
             return "";
         }

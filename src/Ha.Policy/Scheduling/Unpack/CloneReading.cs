@@ -19,7 +19,7 @@ internal static class CloneReading
         var meta = clone.Meta;
         var settings = clone.Clone!;
         settings.IsPromotable = source.IsLegacyPromotable
-            || ValueText.Truth(meta.GetValueOrDefault("promotable"), false);
+            || BooleanText.Parse(meta.GetValueOrDefault("promotable"), false);
         if (settings.IsPromotable)
         {
             meta["promotable"] = "true";
@@ -30,14 +30,14 @@ internal static class CloneReading
         settings.Max = Math.Min(Math.Max(Most, nodeCount), CountOf(meta, "clone-max", null, Math.Max(1, nodeCount)));
         settings.NodeMax = CountOf(meta, "clone-node-max", null, 1);
         settings.Min = CountOf(meta, "clone-min", null, 0);
-        settings.IsNotifying = ValueText.Truth(meta.GetValueOrDefault("notify"), false);
-        settings.IsOrdered = ValueText.Truth(meta.GetValueOrDefault("ordered"), false);
-        settings.IsInterleaved = ValueText.Truth(meta.GetValueOrDefault("interleave"), false);
+        settings.IsNotifying = BooleanText.Parse(meta.GetValueOrDefault("notify"), false);
+        settings.IsOrdered = BooleanText.Parse(meta.GetValueOrDefault("ordered"), false);
+        settings.IsInterleaved = BooleanText.Parse(meta.GetValueOrDefault("interleave"), false);
 
         // Several instances on one node must be globally unique. If globally-unique is explicitly false, only one
         // instance per node is allowed.
         settings.IsGloballyUnique = meta.TryGetValue("globally-unique", out var unique)
-            ? ValueText.Truth(unique, false)
+            ? BooleanText.Parse(unique, false)
             : settings.NodeMax > 1;
         if (!settings.IsGloballyUnique && settings.NodeMax > 1)
         {

@@ -135,7 +135,7 @@ internal static class FailureSettings
         {
             if (operation.Name != Tasks.Monitor || operation.Interval == TimeSpan.Zero
                 || ValueText.RoleOf(operation.Attributes.GetValueOrDefault("role")) != Role.Promoted
-                || !ValueText.Truth(operation.Attributes.GetValueOrDefault("enabled"), true))
+                || !BooleanText.Parse(operation.Attributes.GetValueOrDefault("enabled"), true))
             {
                 continue;
             }

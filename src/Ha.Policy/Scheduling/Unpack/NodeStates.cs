@@ -101,10 +101,10 @@ internal static class NodeStates
     {
         NodesView.AddTransient(run, node, state);
         node.IsShuttingDown |= IsShutdownRequested(node);
-        node.IsStandby |= ValueText.Truth(node.Attribute("standby"), false);
-        node.IsInMaintenance |= ValueText.Truth(node.Attribute("maintenance"), false)
+        node.IsStandby |= BooleanText.Parse(node.Attribute("standby"), false);
+        node.IsInMaintenance |= BooleanText.Parse(node.Attribute("maintenance"), false)
             || node.RemoteResource is { IsManaged: false };
-        if (!ValueText.Truth(node.Attribute("resource-discovery-enabled"), true)
+        if (!BooleanText.Parse(node.Attribute("resource-discovery-enabled"), true)
             && !(node.IsRemote && !run.Options.IsFencingEnabled))
         {
             node.IsDiscoveryEnabled = false;
@@ -123,8 +123,8 @@ internal static class NodeStates
         }
 
         NodesView.AddTransient(run, node, state);
-        node.IsStandby |= ValueText.Truth(node.Attribute("standby"), false);
-        node.IsInMaintenance |= ValueText.Truth(node.Attribute("maintenance"), false);
+        node.IsStandby |= BooleanText.Parse(node.Attribute("standby"), false);
+        node.IsInMaintenance |= BooleanText.Parse(node.Attribute("maintenance"), false);
         if (IsShutdownRequested(node))
         {
             node.IsShuttingDown = true;
@@ -269,7 +269,7 @@ internal static class NodeStates
     private static bool IsTerminationRequested(PolicyNode node)
     {
         var value = node.Attribute("terminate");
-        return ValueText.Truth(value, false)
+        return BooleanText.Parse(value, false)
             || (long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var at) && at > 0);
     }
 }

@@ -88,16 +88,16 @@ internal static class OptionsView
 
     private static void ReadFencing(PolicyOptions options)
     {
-        options.IsFencingEnabled = ValueText.Truth(Option(options, "fencing-enabled"), true);
+        options.IsFencingEnabled = BooleanText.Parse(Option(options, "fencing-enabled"), true);
         options.FencingAction = Option(options, "fencing-action") is "off" or "poweroff" ? "off" : "reboot";
         options.FencingTimeoutMs = ValueText.Milliseconds(Option(options, "fencing-timeout"), 60_000);
-        options.IsStartupFencing = ValueText.Truth(Option(options, "startup-fencing"), true);
-        options.IsConcurrentFencing = ValueText.Truth(Option(options, "concurrent-fencing"), true);
-        options.HasWatchdog = ValueText.Truth(Option(options, "have-watchdog"), false);
+        options.IsStartupFencing = BooleanText.Parse(Option(options, "startup-fencing"), true);
+        options.IsConcurrentFencing = BooleanText.Parse(Option(options, "concurrent-fencing"), true);
+        options.HasWatchdog = BooleanText.Parse(Option(options, "have-watchdog"), false);
         options.FencingWatchdogTimeoutMs =
             ValueText.Milliseconds(Option(options, "fencing-watchdog-timeout"), 0);
         options.IsFencingRemoteWithoutQuorum =
-            ValueText.Truth(Option(options, "fence-remote-without-quorum"), false);
+            BooleanText.Parse(Option(options, "fence-remote-without-quorum"), false);
         options.PriorityFencingDelayMs = ValueText.Milliseconds(Option(options, "priority-fencing-delay"), 0);
         options.NodePendingTimeoutMs = ValueText.Milliseconds(Option(options, "node-pending-timeout"), 0);
     }
@@ -105,14 +105,14 @@ internal static class OptionsView
     private static void ReadRecovery(PolicyRun run, PolicyOptions options)
     {
         options.NoQuorum = QuorumPolicyOf(run, options);
-        options.IsStopAll = ValueText.Truth(Option(options, "stop-all-resources"), false);
-        options.IsStoppingRemoved = ValueText.Truth(Option(options, "stop-removed-resources"), true);
-        options.IsCancellingRemoved = ValueText.Truth(Option(options, "cancel-removed-actions"), true);
-        options.IsRemovingAfterStop = ValueText.Truth(Option(options, "remove-after-stop"), false);
-        options.IsProbing = ValueText.Truth(Option(options, "enable-startup-probes"), true);
-        options.IsStartFailureFatal = ValueText.Truth(Option(options, "start-failure-is-fatal"), true);
-        options.IsInMaintenance = ValueText.Truth(Option(options, "maintenance-mode"), false);
-        options.IsShutdownLock = ValueText.Truth(Option(options, "shutdown-lock"), false);
+        options.IsStopAll = BooleanText.Parse(Option(options, "stop-all-resources"), false);
+        options.IsStoppingRemoved = BooleanText.Parse(Option(options, "stop-removed-resources"), true);
+        options.IsCancellingRemoved = BooleanText.Parse(Option(options, "cancel-removed-actions"), true);
+        options.IsRemovingAfterStop = BooleanText.Parse(Option(options, "remove-after-stop"), false);
+        options.IsProbing = BooleanText.Parse(Option(options, "enable-startup-probes"), true);
+        options.IsStartFailureFatal = BooleanText.Parse(Option(options, "start-failure-is-fatal"), true);
+        options.IsInMaintenance = BooleanText.Parse(Option(options, "maintenance-mode"), false);
+        options.IsShutdownLock = BooleanText.Parse(Option(options, "shutdown-lock"), false);
         options.ShutdownLockLimit = ValueText.Milliseconds(Option(options, "shutdown-lock-limit"), 0) / 1000;
         options.BatchLimit = ValueText.Number(Option(options, "batch-limit"), 0);
         options.NodeActionLimit = ValueText.Number(Option(options, "node-action-limit"), 0);
@@ -143,7 +143,7 @@ internal static class OptionsView
 
     private static void ReadPlacement(PolicyOptions options)
     {
-        options.IsSymmetric = ValueText.Truth(Option(options, "symmetric-cluster"), true);
+        options.IsSymmetric = BooleanText.Parse(Option(options, "symmetric-cluster"), true);
         options.Placement = Option(options, "placement-strategy") is
             "utilization" or "balanced" or "minimal" ? options.All["placement-strategy"] : "default";
         options.HealthStrategy = Option(options, "node-health-strategy") ?? "none";

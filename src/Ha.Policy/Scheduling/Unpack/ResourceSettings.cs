@@ -38,7 +38,7 @@ internal static class ResourceSettings
     {
         var meta = resource.Meta;
         resource.Priority = Scores.Parse(meta.GetValueOrDefault("priority"), 0);
-        resource.IsCritical = ValueText.Truth(meta.GetValueOrDefault("critical"), true);
+        resource.IsCritical = BooleanText.Parse(meta.GetValueOrDefault("critical"), true);
         ReadManagement(run, resource);
         resource.MultipleActive = meta.GetValueOrDefault("multiple-active")?.ToLowerInvariant() switch
         {
@@ -51,7 +51,7 @@ internal static class ResourceSettings
         var threshold = Scores.Parse(meta.GetValueOrDefault("migration-threshold"), Scores.Infinity);
         resource.MigrationThreshold = threshold < 0 ? Scores.Infinity : threshold;
         resource.FailureTimeout = ValueText.Milliseconds(meta.GetValueOrDefault("failure-timeout"), 0) / 1000;
-        resource.IsHealthIgnored = ValueText.Truth(meta.GetValueOrDefault("allow-unhealthy-nodes"), false);
+        resource.IsHealthIgnored = BooleanText.Parse(meta.GetValueOrDefault("allow-unhealthy-nodes"), false);
         resource.IsFencingDevice = resource.Agent?.IsFencing ?? false;
         run.HasFencingDevice |= resource.IsFencingDevice;
         ReadUniqueness(resource);
@@ -123,8 +123,8 @@ internal static class ResourceSettings
     private static void ReadManagement(PolicyRun run, PolicyResource resource)
     {
         var managed = resource.Meta.GetValueOrDefault("is-managed");
-        resource.IsManaged = managed is null || ValueText.Same(managed, "default") || ValueText.Truth(managed, false);
-        if (run.Options.IsInMaintenance || ValueText.Truth(resource.Meta.GetValueOrDefault("maintenance"), false))
+        resource.IsManaged = managed is null || ValueText.Same(managed, "default") || BooleanText.Parse(managed, false);
+        if (run.Options.IsInMaintenance || BooleanText.Parse(resource.Meta.GetValueOrDefault("maintenance"), false))
         {
             resource.IsManaged = false;
             resource.IsInMaintenance = true;
@@ -133,7 +133,7 @@ internal static class ResourceSettings
 
     private static void ReadUniqueness(PolicyResource resource) =>
         resource.IsGloballyUnique = !resource.Top().IsCollective
-            || ValueText.Truth(resource.Meta.GetValueOrDefault("globally-unique"), false);
+            || BooleanText.Parse(resource.Meta.GetValueOrDefault("globally-unique"), false);
 
     private static void ReadRequirement(PolicyRun run, PolicyResource resource)
     {
@@ -181,7 +181,7 @@ internal static class ResourceSettings
     private static void ReadConnection(PolicyRun run, PolicyResource resource)
     {
         var migrate = resource.Meta.GetValueOrDefault("allow-migrate");
-        resource.IsAllowedToMigrate = ValueText.Truth(migrate, false);
+        resource.IsAllowedToMigrate = BooleanText.Parse(migrate, false);
         if (!GuestConnections.IsConnection(resource.Source))
         {
             return;

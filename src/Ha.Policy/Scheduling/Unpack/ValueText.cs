@@ -7,14 +7,6 @@ namespace Ha.Policy.Scheduling.Unpack;
 /// <summary>Parses the values of options and meta attributes as Pacemaker does.</summary>
 internal static class ValueText
 {
-    /// <summary>Parses a boolean. Returns <paramref name="otherwise"/> if the text is missing or invalid.</summary>
-    public static bool Truth(string? text, bool otherwise) => text?.ToLowerInvariant() switch
-    {
-        "true" or "yes" or "on" or "y" or "1" => true,
-        "false" or "no" or "off" or "n" or "0" => false,
-        _ => otherwise,
-    };
-
     /// <summary>Parses a duration into milliseconds. A number without a unit is in seconds.</summary>
     public static long Milliseconds(string? text, long otherwise) =>
         text is not null && IntervalText.TryParse(text, out var length) ? (long)length.TotalMilliseconds : otherwise;

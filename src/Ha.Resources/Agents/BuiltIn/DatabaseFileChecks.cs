@@ -26,7 +26,7 @@ public static class DatabaseFileChecks
         var clone = configuration.Resources.OfType<Clone>()
             .FirstOrDefault(one => ResourceTree.Of(one).Contains(primitive));
         if (clone is null || !clone.Meta.SelectMany(set => set.Values).Any(pair =>
-            pair is { Name: "promotable", Value: "true" }))
+            pair.Name == "promotable" && BooleanText.IsTrue(pair.Value)))
         {
             Warn(
                 "HA2134", primitive.Origin, $"'{primitive.Id}': {primitive.Agent} runs as a promotable clone",

@@ -160,11 +160,11 @@ public static class AgentMetadataXml
             _parameters.Add(new AgentParameter
             {
                 Name = name,
-                IsRequired = IsTrue(reader.GetAttribute("required")),
-                IsUnique = IsTrue(reader.GetAttribute("unique"))
+                IsRequired = BooleanText.IsTrue(reader.GetAttribute("required")),
+                IsUnique = BooleanText.IsTrue(reader.GetAttribute("unique"))
                     || reader.GetAttribute("unique-group") is { Length: > 0 },
-                IsReloadable = IsTrue(reader.GetAttribute("reloadable")),
-                IsDeprecated = IsTrue(reader.GetAttribute("deprecated")),
+                IsReloadable = BooleanText.IsTrue(reader.GetAttribute("reloadable")),
+                IsDeprecated = BooleanText.IsTrue(reader.GetAttribute("deprecated")),
                 IsPrivate = SecretChecks.IsSecret(name),
             });
         }
@@ -176,8 +176,6 @@ public static class AgentMetadataXml
                 _parameters[^1] = change(_parameters[^1]);
             }
         }
-
-        private static bool IsTrue(string? text) => text is "1" or "true" or "yes";
 
         // Parses durations such as 20s, 20 or 500ms. An unparsable value is ignored, because these values are only
         // recommendations.
