@@ -33,7 +33,8 @@ public static class PlanChecks
 
         var before = Closure(actions);
         CheckNodes(plan, violations);
-        foreach (var start in actions.Where(action => action is { Kind: ActionKind.Operation, Task: "start" }))
+        foreach (var start in actions.Where(
+            action => action is { Kind: ActionKind.Operation, Task: OperationName.Start }))
         {
             CheckStart(plan, start, before, violations);
         }
@@ -49,7 +50,8 @@ public static class PlanChecks
             .Where(action => action.Kind == ActionKind.Operation && !online.Contains(action.Node))
             .Select(action => $"{action.Key} is to run on {action.Node}, which is not online"));
         violations.AddRange(plan.Graph.Actions
-            .Where(action => action.Kind == ActionKind.Operation && action.Task is "start" or "stop")
+            .Where(action => action.Kind == ActionKind.Operation && action.Task is OperationName.Start
+                or OperationName.Stop)
             .GroupBy(action => (action.ResourceId, action.Node, action.Task))
             .Where(same => same.Count() > 1)
             .Select(same => $"{same.Key.Task} of {same.Key.ResourceId} on {same.Key.Node} is planned twice"));
@@ -75,7 +77,7 @@ public static class PlanChecks
         {
             // A start that is already running on that node stays in the graph so that other actions wait for it.
             var isCleared = (start.HoldCode == Cause.Running && node == start.Node) || before[start.Id].Any(id =>
-                (actions[id] is { Kind: ActionKind.Operation, Task: "stop" }
+                (actions[id] is { Kind: ActionKind.Operation, Task: OperationName.Stop }
                     && actions[id].ResourceId == start.ResourceId
                     && actions[id].Node == node)
                 || (actions[id].Kind == ActionKind.Fence && actions[id].Node == node));
@@ -85,7 +87,8 @@ public static class PlanChecks
             }
         }
 
-        if (!resource.IsCloned && actions.Any(action => action.Task == "start" && action.ResourceId == start.ResourceId
+        if (!resource.IsCloned
+            && actions.Any(action => action.Task == OperationName.Start && action.ResourceId == start.ResourceId
             && action.Id != start.Id))
         {
             violations.Add($"{start.ResourceId} is to be started twice");
@@ -135,7 +138,7 @@ public static class PlanChecks
         {
             var all = new HashSet<int>();
             var open = new Stack<int>(actions[root].Inputs);
-            while (actions[root].Task == "start" && open.TryPop(out var input))
+            while (actions[root].Task == OperationName.Start && open.TryPop(out var input))
             {
                 if (all.Add(input))
                 {

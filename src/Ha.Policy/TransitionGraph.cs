@@ -122,7 +122,8 @@ public sealed record TransitionGraph
         {
             foreach (var action in Actions)
             {
-                if (action.Kind != ActionKind.Pseudo && action is not { Kind: ActionKind.Operation, Task: "notify" })
+                if (action.Kind != ActionKind.Pseudo
+                    && action is not { Kind: ActionKind.Operation, Task: OperationName.Notify })
                 {
                     return false;
                 }

@@ -209,7 +209,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
             .Concat(CoordinatorMachine.MoveLimits(view.Cib, Now)));
         TickWhenDue();
         _isWaiting = changes is [CibChange.RecordIntent] && !plan.Graph.HasLimits && _notices.IsEmpty
-            && !plan.Graph.Actions.Any(action => action.Task == "notify");
+            && !plan.Graph.Actions.Any(action => action.Task == OperationName.Notify);
         foreach (var change in changes)
         {
             _underWay++;

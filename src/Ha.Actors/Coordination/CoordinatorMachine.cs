@@ -56,7 +56,8 @@ public static class CoordinatorMachine
     /// <summary>Returns true if the promoted role would stay where it is after the move has ended.</summary>
     private static bool Stays(Cib cib, MoveRequest move, HashSet<string> parts, long now) =>
         !PolicyEngine.Plan(CibChanges.Apply(cib, new CibChange.EndMove(move.ResourceId, "")).Cib, now, withReasons: false)
-            .Graph.Actions.Any(action => action.Task == "demote" && parts.Contains(action.ResourceId.Split(':')[0]));
+            .Graph.Actions.Any(action => action.Task == OperationName.Demote && parts.Contains(
+                InstanceId.ResourceOf(action.ResourceId)));
 
     private static bool HasArrived(MoveRequest move, ResourcePlan resource, ValueList<string> places) =>
         places.Count >= 1 && (places.Count == 1 || resource.IsCloned) && resource.InFlight.Length == 0
@@ -71,10 +72,10 @@ public static class CoordinatorMachine
     /// resource is pending on a live node. Probes on failed nodes are ignored, because their results never
     /// arrive.</summary>
     public static bool IsOneLookOfSeveral(CibChange.RecordResult result, Cib cib) =>
-        result is { Failure: null, Entry: { Operation: "monitor", Interval.Ticks: 0, ExitCode: 7 } }
+        result is { Failure: null, Entry: { Operation: OperationName.Monitor, Interval.Ticks: 0, ExitCode: 7 } }
         && cib.Status.Nodes.Any(state => state is { IsMember: true, IsProcessUp: true }
             && state.History.Any(history => history.ResourceId == result.ResourceId && history.Entries.Any(entry =>
-                entry is { Operation: "monitor", Interval.Ticks: 0, Status: OperationStatus.Pending })));
+                entry is { Operation: OperationName.Monitor, Interval.Ticks: 0, Status: OperationStatus.Pending })));
 
     /// <summary>Returns true for latency-critical changes, whose consequences are planned while they are being written:
     /// operation and fencing results, moves and drains.</summary>
@@ -84,8 +85,9 @@ public static class CoordinatorMachine
     /// <summary>Returns true if an operation is likely to start on some node shortly after this change.</summary>
     public static bool LeadsToOperations(CibChange change) => change switch
     {
-        CibChange.RecordIntent intent => intent.Operations.Any(operation => operation.Entry.Operation != "monitor"),
-        CibChange.RecordResult result => result.Failure is not null || result.Entry.Operation != "monitor",
+        CibChange.RecordIntent intent => intent.Operations.Any(
+            operation => operation.Entry.Operation != OperationName.Monitor),
+        CibChange.RecordResult result => result.Failure is not null || result.Entry.Operation != OperationName.Monitor,
         _ => change is CibChange.RequestFencing || IsPlannedAhead(change),
     };
 

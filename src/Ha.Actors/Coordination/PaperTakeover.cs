@@ -14,8 +14,6 @@ public static class PaperTakeover
     // code again.
     private const int MaxPlans = 5;
 
-    private const int NotRunning = 7;
-
     /// <summary>Simulates a failover from the given state.</summary>
     /// <param name="view">The current state. This node acts as the coordinator.</param>
     /// <param name="now">The cluster time in Unix seconds.</param>
@@ -73,5 +71,5 @@ public static class PaperTakeover
 
     // Probes report "not running", and all other operations succeed.
     private static int AnswerTo(HistoryEntry entry) =>
-        entry is { Operation: "monitor", Interval.Ticks: 0 } ? NotRunning : 0;
+        entry is { Operation: OperationName.Monitor, Interval.Ticks: 0 } ? OcfExit.NotRunning : 0;
 }

@@ -228,7 +228,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             case CibChange.RecordIntent intent when committed.Epoch == epoch && _stopReason.Length == 0
                 && _departure is not { IsClosed: true }:
                 var own = intent.Operations.Where(operation => operation.Node == _self).ToList();
-                var isAwaited = own.Exists(operation => operation.Entry.Operation != "monitor");
+                var isAwaited = own.Exists(operation => operation.Entry.Operation != OperationName.Monitor);
                 own.ForEach(operation => Begin(operation, isAwaited));
                 break;
             case CibChange.ForgetHistory forget when forget.Node == _self:
@@ -263,7 +263,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private void DropUnmanaged(Cib cib)
     {
         bool IsVoid(QueuedOperation queued) => queued.Epoch > 0
-            && queued.Intent.Entry.Operation != "monitor"
+            && queued.Intent.Entry.Operation != OperationName.Monitor
             && HandsOffChecks.IsUnmanaged(cib, queued.Intent.ResourceId, _self);
         foreach (var (resource, queue) in _queued.Where(pair => pair.Value.Any(IsVoid)).ToList())
         {
@@ -313,7 +313,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             return;
         }
 
-        if (intent.Entry.Operation is not ("monitor" or "notify"))
+        if (intent.Entry.Operation is not (OperationName.Monitor or OperationName.Notify))
         {
             _recurring.Cancel(recurring => recurring.Intent.ResourceId == intent.ResourceId);
         }
@@ -346,7 +346,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         var intent = queue.Dequeue().Intent;
 
         _running.Add(intent.Id, intent);
-        if (intent.Entry.Interval == TimeSpan.Zero && intent.Entry.Operation != "monitor")
+        if (intent.Entry.Interval == TimeSpan.Zero && intent.Entry.Operation != OperationName.Monitor)
         {
             _log.Info($"{intent.Entry.Operation} of {intent.ResourceId} begins");
         }
@@ -447,7 +447,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 
     private void LookAgain(string resourceId)
     {
-        foreach (var recurring in _recurring.All.Where(one => one.Intent.ResourceId.Split(':')[0] == resourceId))
+        foreach (var recurring in _recurring.All.Where(
+            one => InstanceId.ResourceOf(one.Intent.ResourceId) == resourceId))
         {
             // A monitor that is already running may have checked before the event, so it runs again when it finishes.
             recurring.IsOutdated = _running.ContainsKey(recurring.Intent.Id);

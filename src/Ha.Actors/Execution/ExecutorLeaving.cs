@@ -18,7 +18,7 @@ public sealed partial class ExecutorActor
             return;
         }
 
-        var isBusy = _running.Values.Any(running => running.Entry.Operation != "monitor")
+        var isBusy = _running.Values.Any(running => running.Entry.Operation != OperationName.Monitor)
             || (view.IsActive && (_results.Count > 0 || _hands.IsTelling()));
         switch (_departure.Next(new LeaveSituation(view, _alone, isBusy, default, Context.Now, Now)))
         {
@@ -93,7 +93,7 @@ public sealed partial class ExecutorActor
 
         foreach (var intent in stops)
         {
-            Must.Hold(intent.Node == _self && intent.Entry.Operation is "stop" or "demote");
+            Must.Hold(intent.Node == _self && intent.Entry.Operation is OperationName.Stop or OperationName.Demote);
             if (!_running.Values.Any(running => running.ResourceId == intent.ResourceId))
             {
                 Enqueue(intent);

@@ -64,7 +64,7 @@ public static class LocalStopMachine
     /// operation.</summary>
     public static ValueList<OperationIntent> Stops(Cib alone, string self, long serial, long now) =>
         PolicyEngine.Plan(alone, now, withReasons: false).Graph.Ready()
-            .Where(action => action is { Kind: ActionKind.Operation, Task: "stop" or "demote" }
+            .Where(action => action is { Kind: ActionKind.Operation, Task: OperationName.Stop or OperationName.Demote }
                 && action.Node == self && !GoesOn(alone, action.Agent, action.Parameters))
             .Select(action => new OperationIntent
             {

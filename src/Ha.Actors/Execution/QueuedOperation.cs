@@ -9,7 +9,8 @@ internal sealed record QueuedOperation(OperationIntent Intent, long Epoch)
 {
     /// <summary>True if the operation cannot start or promote anything, so it is safe without an active
     /// epoch.</summary>
-    public bool IsHarmless => Intent.Entry.Operation is "stop" or "demote" or "monitor";
+    public bool IsHarmless =>
+        Intent.Entry.Operation is OperationName.Stop or OperationName.Demote or OperationName.Monitor;
 
     /// <summary>Returns true if the operation may still begin in the given epoch.</summary>
     public bool MayRunIn(long epoch) => IsHarmless || Epoch == epoch;

@@ -20,12 +20,6 @@ namespace Ha.Actors.Execution;
 /// </remarks>
 public static class ResultMachine
 {
-    private const int NotRunning = 7;
-    private const int RunningPromoted = 8;
-    private const int Misconfigured = 6;
-    private const int Degraded = 190;
-    private const int DegradedPromoted = 191;
-
     /// <summary>Returns the change that records an agent's result.</summary>
     /// <param name="intent">The operation that ran.</param>
     /// <param name="result">The agent's result.</param>
@@ -51,10 +45,10 @@ public static class ResultMachine
 
         // A failed probe does not count as a resource failure, unless it reports OCF_ERR_CONFIGURED, which means that
         // no node can run the resource as configured.
-        var failure = failed && (!IsProbe(intent.Entry) || result.ExitCode == Misconfigured)
-            && intent.Entry.Operation != "notify"
-            ? new OperationFailure(intent.Entry.Operation == "stop"
-                || (intent.Entry.Operation == "start" && isStartFailureFatal))
+        var failure = failed && (!IsProbe(intent.Entry) || result.ExitCode == OcfExit.Misconfigured)
+            && intent.Entry.Operation != OperationName.Notify
+            ? new OperationFailure(intent.Entry.Operation == OperationName.Stop
+                || (intent.Entry.Operation == OperationName.Start && isStartFailureFatal))
             : null;
         return new CibChange.RecordResult(node, intent.ResourceId, intent.Agent, entry, failure, now);
     }
@@ -74,22 +68,24 @@ public static class ResultMachine
     /// operation.</summary>
     public static bool IsFailure(HistoryEntry entry, AgentResult result)
     {
-        var code = result.ExitCode switch { Degraded => 0, DegradedPromoted => RunningPromoted, var other => other };
+        var code = result.ExitCode switch { OcfExit.Degraded => 0, OcfExit.DegradedPromoted =>
+            OcfExit.RunningPromoted, var other => other };
         if (result.Status != OperationStatus.Done)
         {
             return true;
         }
 
-        return IsProbe(entry) ? code is not (0 or NotRunning or RunningPromoted) : code != Expected(entry);
+        return IsProbe(entry) ? code is not (0 or OcfExit.NotRunning or OcfExit.RunningPromoted) : code != Expected(
+            entry);
     }
 
     /// <summary>Returns true if a recurring result equals the previous one and need not be recorded. For a degraded
     /// result, the exit reason is compared too.</summary>
     public static bool IsSame(HistoryEntry? before, HistoryEntry now) =>
         before is not null && before.Status == now.Status && before.ExitCode == now.ExitCode
-        && (now.ExitCode is not (Degraded or DegradedPromoted) || before.ExitReason == now.ExitReason);
+        && (now.ExitCode is not (OcfExit.Degraded or OcfExit.DegradedPromoted) || before.ExitReason == now.ExitReason);
 
-    private static bool IsProbe(HistoryEntry entry) => entry is { Operation: "monitor", Interval.Ticks: 0 };
+    private static bool IsProbe(HistoryEntry entry) => entry is { Operation: OperationName.Monitor, Interval.Ticks: 0 };
 
     /// <summary>Returns the expected exit code from the operation's transition key, or 0 if the key has none.</summary>
     public static int Expected(HistoryEntry entry)

@@ -305,7 +305,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
         int Active(string node) => cib.Status.Find(node)?.History.Count(history => history.Entries
             .Where(entry => entry.Interval == TimeSpan.Zero && entry.Status != OperationStatus.Pending)
             .OrderBy(entry => entry.CallId)
-            .LastOrDefault() is { ExitCode: 0, Operation: not "stop" }) ?? 0;
+            .LastOrDefault() is { ExitCode: 0, Operation: not OperationName.Stop }) ?? 0;
         var (own, other) = (Active(_self), Active(target));
         return own != other ? own < other : string.CompareOrdinal(_self, target) > 0;
     }

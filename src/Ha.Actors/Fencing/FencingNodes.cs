@@ -108,5 +108,5 @@ public static class FencingNodes
     private static bool Watches(Cib cib, string node, HashSet<string> devices) =>
         cib.Status.Find(node)!.History.Any(history => devices.Contains(history.ResourceId)
             && history.Entries.Where(entry => entry.Status != OperationStatus.Pending).MaxBy(entry => entry.CallId)
-                is { ExitCode: 0, Operation: "start" or "monitor" });
+                is { ExitCode: 0, Operation: OperationName.Start or OperationName.Monitor });
 }

@@ -40,5 +40,5 @@ public static class LimitStage
         return begun;
     }
 
-    private static bool IsMigration(string task) => task is "migrate_to" or "migrate_from";
+    private static bool IsMigration(string task) => task is OperationName.MigrateTo or OperationName.MigrateFrom;
 }

@@ -11,9 +11,6 @@ namespace Ha.Api.Views;
 /// <param name="Text">The agent's description of the problem and its remedy.</param>
 internal sealed record AgentWords(string ResourceId, string Node, string Text)
 {
-    private const int Degraded = 190;
-    private const int DegradedPromoted = 191;
-
     /// <summary>Returns the notes from all members, sorted by resource and node.</summary>
     public static IReadOnlyList<AgentWords> Of(Cib cib)
     {
@@ -30,7 +27,8 @@ internal sealed record AgentWords(string ResourceId, string Node, string Text)
     /// <summary>Appends a resource's notes to a <c>ha why</c> reply as additional causes.</summary>
     public static WhyReply With(WhyReply reply, Cib cib, string id, string? on)
     {
-        var words = Of(cib).Where(one => one.ResourceId == id.Split(':')[0] && (on is null || one.Node == on)).ToList();
+        var words = Of(cib).Where(one => one.ResourceId == InstanceId.ResourceOf(id) && (on is null || one.Node == on))
+            .ToList();
         return words.Count == 0 ? reply : reply with
         {
             Answer = $"{reply.Answer} Its agent says: {string.Join("; ", words.Select(one => $"on {one.Node}: {one.Text}"))}.",
@@ -53,9 +51,9 @@ internal sealed record AgentWords(string ResourceId, string Node, string Text)
         {
             var last = history.Entries.Where(entry => entry.Status == OperationStatus.Done)
                 .OrderBy(entry => entry.CallId).LastOrDefault();
-            if (last is { ExitCode: Degraded or DegradedPromoted, ExitReason.Length: > 0 })
+            if (last is { ExitCode: OcfExit.Degraded or OcfExit.DegradedPromoted, ExitReason.Length: > 0 })
             {
-                yield return new AgentWords(history.ResourceId.Split(':')[0], state.Name, last.ExitReason);
+                yield return new AgentWords(InstanceId.ResourceOf(history.ResourceId), state.Name, last.ExitReason);
             }
         }
 

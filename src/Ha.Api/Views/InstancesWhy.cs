@@ -29,7 +29,7 @@ internal static class InstancesWhy
         return
         [
             .. resources.Where(resource => primitives.Contains(resource.Id)
-                || (resource.Collective.Length > 0 && primitives.Contains(resource.Id.Split(':')[0]))),
+                || (resource.Collective.Length > 0 && primitives.Contains(InstanceId.ResourceOf(resource.Id)))),
         ];
     }
 
@@ -93,7 +93,7 @@ internal static class InstancesWhy
             Steps =
             [
                 .. promotable.SelectMany(part => part.Steps
-                    .Where(step => step.Task is "promote" or "demote")
+                    .Where(step => step.Task is OperationName.Promote or OperationName.Demote)
                     .Select(step => StepView.Of(step, part.Id))),
             ],
             History = [],

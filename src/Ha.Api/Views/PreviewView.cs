@@ -30,20 +30,20 @@ internal static class PreviewView
         var actions = new List<string>();
         var touched = new List<string>();
         foreach (var action in InOrder(plan.Graph).Where(action =>
-            action.Interval == TimeSpan.Zero && action.Task != "monitor" && IsDone(action)
+            action.Interval == TimeSpan.Zero && action.Task != OperationName.Monitor && IsDone(action)
             && !before.Graph.Actions.Any(other => other.Key == action.Key && other.Node == action.Node)))
         {
             actions.Add($"{action.Task} {action.ResourceId} on {action.Node}"
                 + (action.Reason.Length > 0 ? $"     {action.Reason}" : ""));
             // Moving a fence device does not disrupt any service.
-            if (action.Task == "stop" && action.Agent is not { IsFencing: true })
+            if (action.Task == OperationName.Stop && action.Agent is not { IsFencing: true })
             {
-                touched.Add(members.GetValueOrDefault(action.ResourceId.Split(':')[0]) ?? action.ResourceId);
+                touched.Add(members.GetValueOrDefault(InstanceId.ResourceOf(action.ResourceId)) ?? action.ResourceId);
             }
         }
 
-        var stops = plan.Graph.Actions.Count(action => action.Task == "stop" && IsDone(action));
-        var starts = plan.Graph.Actions.Count(action => action.Task == "start" && IsDone(action));
+        var stops = plan.Graph.Actions.Count(action => action.Task == OperationName.Stop && IsDone(action));
+        var starts = plan.Graph.Actions.Count(action => action.Task == OperationName.Start && IsDone(action));
         return new Preview(
             new PlanReply
             {
@@ -78,7 +78,7 @@ internal static class PreviewView
 
     // True for actions with a real effect, which excludes pseudo-actions and clone notifications.
     private static bool IsDone(GraphAction action) =>
-        action.Kind != ActionKind.Pseudo && action.Task != "notify";
+        action.Kind != ActionKind.Pseudo && action.Task != OperationName.Notify;
 
     // Sorts the actions into execution order, with dependencies first.
     private static IEnumerable<GraphAction> InOrder(TransitionGraph graph)

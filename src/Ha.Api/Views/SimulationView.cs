@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Ha.Api.Replies;
+using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Policy.Scheduling.CrmSimulate;
 
@@ -107,7 +108,7 @@ internal static class SimulationView
     {
         var rows = new List<(string, string, string)>();
         var number = 0;
-        foreach (var group in steps.GroupBy(step => step.Task is "monitor" or "cancel monitor"
+        foreach (var group in steps.GroupBy(step => step.Task is OperationName.Monitor or "cancel monitor"
             ? $"{step.Number} {step.Task} {step.IntervalMs} {step.Node}"
             : $"{step.Number} {step.Task} {step.Node} {step.Resource}", StringComparer.Ordinal))
         {
@@ -118,8 +119,9 @@ internal static class SimulationView
             };
             var shown = first.Number == number || first.Number == 0 ? "" : $"{first.Number}";
             number = first.Number;
-            var because = first.Task is "monitor" && first.Number > 0 ? "" : StepView.Because(first);
-            var moved = first.Task == "start" && was[first.Resource].Any() && !was[first.Resource].Contains(first.Node)
+            var because = first.Task is OperationName.Monitor && first.Number > 0 ? "" : StepView.Because(first);
+            var moved = first.Task == OperationName.Start && was[first.Resource].Any() && !was[first.Resource].Contains(
+                first.Node)
                     ? $"was on {string.Join(" and ", was[first.Resource])}"
                     : "";
             rows.Add((shown, StepView.Phrase(whole), string.Join(
@@ -131,7 +133,7 @@ internal static class SimulationView
 
     private static void AppendCauses(StringBuilder text, SimulationReply reply)
     {
-        var acting = reply.Steps.Where(step => step.Task is not "monitor")
+        var acting = reply.Steps.Where(step => step.Task is not OperationName.Monitor)
             .Select(step => step.Resource).ToHashSet(StringComparer.Ordinal);
         var rows = reply.Resources
             .Where(resource => resource.Code.Length > 0 && !acting.Contains(resource.Id))
@@ -156,7 +158,7 @@ internal static class SimulationView
         // A clone is down only if none of its instances is active.
         var isDown = report.Resources
             .Where(resource => resource.IsWanted)
-            .GroupBy(resource => resource.Id.Split(':')[0], StringComparer.Ordinal)
+            .GroupBy(resource => InstanceId.ResourceOf(resource.Id), StringComparer.Ordinal)
             .Any(alike => alike.All(resource => resource.ActiveOn.IsEmpty));
         return isDown ? "DOWN"
             : AttentionOf(report).Any() || report.Resources.Any(IsLacking) ? "DEGRADED"

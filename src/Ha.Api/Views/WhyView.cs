@@ -48,7 +48,7 @@ internal static class WhyView
     /// <param name="cib">The CIB.</param>
     /// <param name="now">The current time in Unix seconds.</param>
     public static WhyReply WithTurn(WhyReply why, Cib cib, long now) =>
-        RuleTurns.Next(cib, why.Resource.Split(':')[0], now) is { } turn
+        RuleTurns.Next(cib, InstanceId.ResourceOf(why.Resource), now) is { } turn
             ? why with
             {
                 NextRule = new RuleTurnReply(

@@ -34,7 +34,8 @@ internal static class OperationApply
                     cib, $"{busy.Operation} of {operation.ResourceId} is under way on {operation.Node} already");
             }
 
-            if (operation.Entry is { Interval.Ticks: 0, Operation: not ("monitor" or "notify") })
+            if (operation.Entry is { Interval.Ticks: 0, Operation: not (OperationName.Monitor
+                or OperationName.Notify) })
             {
                 // The executor cancels the resource's monitors before this operation, so a monitor that is still
                 // pending will never report.
@@ -93,7 +94,7 @@ internal static class OperationApply
 
         var entry = result.Entry with { CallId = NextCallId(state), OnNode = result.Node };
         var next = RemovePending(state, result.ResourceId, entry.TransitionKey);
-        if (entry.Operation == "notify")
+        if (entry.Operation == OperationName.Notify)
         {
             // The result of a notification does not affect the resource's state.
             return CibChanges.Done(cib, cib.Status.With(next));
@@ -104,7 +105,7 @@ internal static class OperationApply
             next = Put(next, result.ResourceId, result.Agent, entry with { Id = id });
         }
 
-        if (entry.Operation == "stop" && result.Failure is null)
+        if (entry.Operation == OperationName.Stop && result.Failure is null)
         {
             next = Map(next, result.ResourceId, item => item.Interval == TimeSpan.Zero || IsFailureRecord(item));
         }
@@ -204,7 +205,7 @@ internal static class OperationApply
     private static IEnumerable<string> IdsOf(string resourceId, HistoryEntry entry, bool failed) =>
         (failed, entry.Interval > TimeSpan.Zero) switch
         {
-            _ when entry.Operation is "migrate_to" or "migrate_from" => failed
+            _ when entry.Operation is OperationName.MigrateTo or OperationName.MigrateFrom => failed
                 ? [$"{resourceId}_last_failure_0", KeyOf(resourceId, entry)]
                 : [KeyOf(resourceId, entry)],
             (false, true) => [KeyOf(resourceId, entry)],

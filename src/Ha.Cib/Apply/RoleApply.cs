@@ -16,7 +16,7 @@ internal static class RoleApply
         }
 
         if (state.History.FirstOrDefault(item => item.ResourceId == take.ResourceId) is not { } history
-            || Last(history) is not { } last || last.Operation == "stop" || last.ExitCode is not (0 or 8))
+            || Last(history) is not { } last || last.Operation == OperationName.Stop || last.ExitCode is not (0 or 8))
         {
             return CibChanges.Refuse(cib, $"{take.ResourceId} does not run on {take.Node}");
         }
@@ -50,8 +50,8 @@ internal static class RoleApply
         cib.Status.Find(node)?.History.FirstOrDefault(item => item.ResourceId == take.ResourceId)?.Entries
             .Any(entry => entry.TransitionKey == Taken + take.Id) ?? false;
 
-    private static bool IsPromoted(HistoryEntry entry) => entry is { Operation: "promote", ExitCode: 0 }
-        or { Operation: "monitor", ExitCode: 8 };
+    private static bool IsPromoted(HistoryEntry entry) => entry is { Operation: OperationName.Promote, ExitCode: 0 }
+        or { Operation: OperationName.Monitor, ExitCode: 8 };
 
     // Returns the last finished, non-recurring operation.
     private static HistoryEntry? Last(ResourceHistory history) => history.Entries

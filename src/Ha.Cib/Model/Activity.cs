@@ -22,19 +22,14 @@ public enum Activity
 /// so that it reaches the same answer.</summary>
 public static class ActivityChecks
 {
-    private const int NotInstalled = 5;
-    private const int NotRunning = 7;
-    private const int RunningPromoted = 8;
-    private const int Degraded = 190;
-    private const int DegradedPromoted = 191;
-
     /// <summary>Returns the activity that a resource's history on one node shows.</summary>
     public static Activity Of(ResourceHistory history)
     {
         HistoryEntry? last = null;
         foreach (var entry in history.Entries)
         {
-            if (entry.Interval > TimeSpan.Zero || OperationApply.IsFailureRecord(entry) || entry.Operation == "notify")
+            if (entry.Interval > TimeSpan.Zero || OperationApply.IsFailureRecord(entry)
+                || entry.Operation == OperationName.Notify)
             {
                 continue;
             }
@@ -55,11 +50,11 @@ public static class ActivityChecks
     {
         ("stop", 0) when entry.Status == OperationStatus.Done => Activity.Stopped,
         ("stop", _) => Activity.Unknown,
-        ("monitor", NotRunning) when entry.Status == OperationStatus.Done => Activity.Stopped,
-        ("monitor", NotInstalled) => Activity.Stopped,
-        ("monitor", RunningPromoted or DegradedPromoted) => Activity.Promoted,
+        ("monitor", OcfExit.NotRunning) when entry.Status == OperationStatus.Done => Activity.Stopped,
+        ("monitor", OcfExit.NotInstalled) => Activity.Stopped,
+        ("monitor", OcfExit.RunningPromoted or OcfExit.DegradedPromoted) => Activity.Promoted,
         ("promote", 0) => Activity.Promoted,
-        (_, 0 or Degraded) => Activity.Started,
+        (_, 0 or OcfExit.Degraded) => Activity.Started,
         _ => Activity.Unknown,
     };
 
@@ -74,12 +69,13 @@ public static class ActivityChecks
     /// <remarks>Do not change this logic: nodes of adjacent releases apply the same log and compare digests of the
     /// result. Safety decisions use <see cref="Of"/> instead.</remarks>
     internal static bool WasActive(ResourceHistory history) =>
-        LastDone(history) is { ExitCode: 0 or RunningPromoted, Operation: not "stop" };
+        LastDone(history) is { ExitCode: 0 or OcfExit.RunningPromoted, Operation: not OperationName.Stop };
 
     /// <summary>Returns true if the last finished operation left the resource promoted. Used when applying log entries,
     /// so it must not change between releases.</summary>
     internal static bool WasPromoted(ResourceHistory history) => LastDone(history)
-        is { ExitCode: 0, Operation: "promote" } or { ExitCode: RunningPromoted, Operation: "monitor" };
+        is { ExitCode: 0, Operation: OperationName.Promote }
+            or { ExitCode: OcfExit.RunningPromoted, Operation: OperationName.Monitor };
 
     private static HistoryEntry? LastDone(ResourceHistory history) => history.Entries
         .Where(entry => entry.Status != OperationStatus.Pending && entry.Interval == TimeSpan.Zero)

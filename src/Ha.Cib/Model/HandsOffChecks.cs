@@ -27,7 +27,7 @@ public static class HandsOffChecks
     /// group or clone, and the defaults.</summary>
     internal static List<ValueList<AttributeSet>> MetaOf(Configuration configuration, string resourceId)
     {
-        var id = resourceId.Split(':')[0];
+        var id = InstanceId.ResourceOf(resourceId);
         return configuration.Resources.Select(resource => PathTo(resource, id))
             .FirstOrDefault(path => path.Count > 0)?
             .SelectMany(resource => resource is Primitive { TemplateId: { } template }

@@ -9,8 +9,6 @@ namespace Ha.Cli.CrmTools;
 /// functions have no side effects. Based on the man pages and on how agents call the tools.</summary>
 internal static class ClusterTools
 {
-    private const int FailedPromoted = 9;
-
     /// <summary>The options of crm_node.</summary>
     public static readonly IReadOnlyList<ToolOption> NodeOptions =
     [
@@ -182,8 +180,8 @@ internal static class ClusterTools
         {
             Activity.Stopped => "Stopped",
             Activity.Promoted => "Promoted",
-            _ when last.ExitCode == FailedPromoted => "Promoted",
-            _ => last is { Operation: "demote", ExitCode: 0 } ? "Unpromoted" : "Started",
+            _ when last.ExitCode == OcfExit.FailedPromoted => "Promoted",
+            _ => last is { Operation: OperationName.Demote, ExitCode: 0 } ? "Unpromoted" : "Started",
         };
     }
 
@@ -215,7 +213,7 @@ internal static class ClusterTools
     {
         var parts = ResourceTree.Of(resource).OfType<Primitive>().Select(one => one.Id).ToList();
         var at = cib.Status.Nodes.Select(state => (state.Name, Roles: state.History
-                .Where(history => parts.Contains(history.ResourceId.Split(':')[0])).Select(RoleOf).ToList()))
+                .Where(history => parts.Contains(InstanceId.ResourceOf(history.ResourceId))).Select(RoleOf).ToList()))
             .Where(one => one.Roles.Exists(role => role != "Stopped"))
             .Select(one => options.Has("quiet") ? one.Name
                 : $"resource {resource.Id} is running on: {one.Name}{(one.Roles.Contains("Promoted") ? " Promoted" : "")}")

@@ -165,7 +165,7 @@ internal static class MonitorXml
     // Uses only the latest result, since the resource may have recovered after an earlier failure. Agents check this
     // flag to avoid replicating from a failed primary.
     private static bool HasFailed(ResourceHistory history) => history.Entries
-        .Where(entry => entry.Status != OperationStatus.Pending && entry.Operation != "notify"
+        .Where(entry => entry.Status != OperationStatus.Pending && entry.Operation != OperationName.Notify
             && !entry.Id.EndsWith("_last_failure_0", StringComparison.Ordinal))
         .OrderBy(entry => entry.CallId)
         .LastOrDefault() is { } last

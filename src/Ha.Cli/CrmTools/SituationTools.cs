@@ -110,7 +110,7 @@ internal static class SituationTools
         new ToolStep.Say(string.Join('\n', scene.Cib.Status.Nodes
             .Where(state => node is null || state.Name == node)
             .SelectMany(state => state.History
-                .Where(history => resource is null || history.ResourceId.Split(':')[0] == resource)
+                .Where(history => resource is null || InstanceId.ResourceOf(history.ResourceId) == resource)
                 .SelectMany(history => Lines(state.Name, history, isAll)))));
 
     private static IEnumerable<string> Lines(string node, ResourceHistory history, bool isAll)

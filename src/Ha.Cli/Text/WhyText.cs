@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.InformationBase.Model;
 
 namespace Ha.Cli.Text;
 
@@ -31,7 +32,7 @@ internal static class WhyText
                 .Append(turn.Source.Length == 0 ? "\n" : $"   {turn.Source}\n");
         }
 
-        AppendList(text, "What will be done", [.. why.Steps.Where(step => step is not { Task: "monitor", IntervalMs: > 0 })
+        AppendList(text, "What will be done", [.. why.Steps.Where(step => step is not { Task: OperationName.Monitor, IntervalMs: > 0 })
             .Select(step => $"{StepView.Phrase(step)}{(step.Number == 0 ? ", which cannot be done" : "")}"
                 + (StepView.Because(step) is { Length: > 0 } because ? $"     {because}" : ""))]);
         AppendList(text, "How it got here", why.History);

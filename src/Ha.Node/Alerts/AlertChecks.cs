@@ -87,7 +87,7 @@ internal static class AlertChecks
     private static bool IsExpectedMonitor(CibChange.RecordResult result) => result is
     {
         Failure: null,
-        Entry: { Operation: "monitor", Status: OperationStatus.Done } entry,
+        Entry: { Operation: OperationName.Monitor, Status: OperationStatus.Done } entry,
     } && entry.ExitCode == entry.ExpectedExitCode;
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);

@@ -175,11 +175,11 @@ internal sealed class EventLog
     private static bool IsFoundRunning(CibChange.RecordResult result) => result is
     {
         Failure: null,
-        Entry: { Operation: "monitor", Status: OperationStatus.Done, ExitCode: 0 or 8 } entry,
+        Entry: { Operation: OperationName.Monitor, Status: OperationStatus.Done, ExitCode: 0 or 8 } entry,
     } && entry.Interval == TimeSpan.Zero;
 
     private static bool IsWorthTelling(CibChange.RecordResult result) =>
-        result.Failure is not null || result.Entry is { Operation: not "monitor" };
+        result.Failure is not null || result.Entry is { Operation: not OperationName.Monitor };
 
     private static EventReply OfResult(CibChange.RecordResult result)
     {
@@ -201,7 +201,8 @@ internal sealed class EventLog
     private static IEnumerable<EventReply> OfOperations(CibChange change) => change switch
     {
         CibChange.RecordIntent intent => intent.Operations
-            .Where(operation => operation.Entry.Interval == TimeSpan.Zero && operation.Entry.Operation != "monitor")
+            .Where(operation => operation.Entry.Interval == TimeSpan.Zero
+                && operation.Entry.Operation != OperationName.Monitor)
             .Select(operation => New("plan", $"{operation.Entry.Operation} {operation.ResourceId} on {operation.Node}") with
             {
                 Node = operation.Node,

@@ -237,7 +237,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
 
     /// <inheritdoc/>
     public ResourceUsage? UsageOf(string resource) => View.Cib.Status.Find(_settings.Name)?.History
-        .Where(history => history.ResourceId.Split(':')[0] == resource)
+        .Where(history => InstanceId.ResourceOf(history.ResourceId) == resource)
         .Select(history => _groups.UsageOf(history.ResourceId, history.Agent))
         .FirstOrDefault(usage => usage is not null);
 
@@ -377,7 +377,8 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
 
     // An external event only triggers the resource's monitor, whose result decides. For a clone instance, all local
     // instances are monitored.
-    private void LookAgain(string resource) => _node?.Tell(new ExecutorMessage.LookAgain(resource.Split(':')[0]));
+    private void LookAgain(string resource) =>
+        _node?.Tell(new ExecutorMessage.LookAgain(InstanceId.ResourceOf(resource)));
 
     private void Tell(bool isTrouble, string text) =>
         Say(isTrouble ? LogLevel.WarningLevel : LogLevel.InfoLevel, text);

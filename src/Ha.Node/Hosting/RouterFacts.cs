@@ -73,7 +73,7 @@ internal sealed class RouterFacts : IRouterFacts, IDisposable
     public Task<string> TakeRole(string resource, string reason, CancellationToken cancel)
     {
         var instance = _node.View.Cib.Status.Find(Self)?.History
-            .FirstOrDefault(history => history.ResourceId.Split(':')[0] == resource)?.ResourceId ?? resource;
+            .FirstOrDefault(history => InstanceId.ResourceOf(history.ResourceId) == resource)?.ResourceId ?? resource;
         var id = $"{_incarnation[..8]}-{Interlocked.Increment(ref _taken)}";
         return Change(new CibChange.TakeRole(Self, instance, id, reason, _now()), cancel);
     }

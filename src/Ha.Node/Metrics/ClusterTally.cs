@@ -219,7 +219,7 @@ internal sealed class ClusterTally(string incarnation, Meter meter)
 
     private void Count(CibChange.RecordResult result, DateTimeOffset at)
     {
-        var (entry, resource) = (result.Entry, result.ResourceId.Split(':')[0]);
+        var (entry, resource) = (result.Entry, InstanceId.ResourceOf(result.ResourceId));
         var took = TimeSpan.FromMilliseconds(entry.ExecTimeMs);
         var outcome = result.Failure is null ? "ok" : entry.Status == OperationStatus.Timeout ? "timeout" : "failed";
         Add(_operations, (resource, result.Node, entry.Operation, outcome));

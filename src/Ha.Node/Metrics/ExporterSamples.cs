@@ -156,7 +156,7 @@ internal static class ExporterSamples
             }
 
             foreach (var state in cib.Status.Nodes.Where(state => state.History.Any(history =>
-                history.ResourceId.Split(':')[0] == primitive.Id)))
+                InstanceId.ResourceOf(history.ResourceId) == primitive.Id)))
             {
                 board.Add(
                     s_thresholds, Score.TryParse(threshold, out var limit) ? limit.Value : 0, ("node", state.Name),

@@ -106,7 +106,8 @@ internal sealed class ResourcePlaces
                 return null;
             case CibChange.TakeRole take when Find(take.ResourceId) is { } place:
                 return place.Come(take.Node);
-            case CibChange.RecordResult { Entry.Operation: not "notify" } result when Find(result.ResourceId) is { } place:
+            case CibChange.RecordResult { Entry.Operation: not OperationName.Notify } result when Find(
+                result.ResourceId) is { } place:
                 _touched.Add(place);
                 return Follow(place, result);
             default:
@@ -145,7 +146,8 @@ internal sealed class ResourcePlaces
         place.On.Add(result.Node);
         return place.IsCloned
             ? activity == Activity.Promoted ? place.Come(result.Node) : null
-            : result.Entry.Operation is "start" or "migrate_from" ? place.Come(result.Node) : null;
+            : result.Entry.Operation is OperationName.Start or OperationName.MigrateFrom ? place.Come(
+                result.Node) : null;
     }
 
     private static string? Role(IEnumerable<Resource> chain, Configuration configuration) =>
@@ -173,7 +175,7 @@ internal sealed class ResourcePlaces
     }
 
     // A clone instance's ID has a ":N" suffix.
-    private Place? Find(string resource) => _places.GetValueOrDefault(resource.Split(':')[0]);
+    private Place? Find(string resource) => _places.GetValueOrDefault(InstanceId.ResourceOf(resource));
 
     private sealed class Place
     {

@@ -13,8 +13,6 @@ internal static class LiveGraph
 {
     private const string MetaPrefix = "CRM_meta_";
     private const int DefaultTimeoutMs = 20_000;
-    private const int RunningPromoted = 8;
-    private const int FailedPromoted = 9;
 
     public static TransitionGraph Of(
         PolicyRun run, Status status, List<Synapse> synapses, LiveHolds holds, long? recheckAt)
@@ -120,7 +118,8 @@ internal static class LiveGraph
         resource.IsRemoved && action.Is(Tasks.Demote)
         && status.Find(node)?.History.FirstOrDefault(history => history.ResourceId == resource.HistoryId) is { } own
         && ActivityChecks.Of(own) == Activity.Started
-        && !own.Entries.Any(entry => entry is { Interval.Ticks: > 0, ExitCode: RunningPromoted or FailedPromoted });
+        && !own.Entries.Any(
+            entry => entry is { Interval.Ticks: > 0, ExitCode: OcfExit.RunningPromoted or OcfExit.FailedPromoted });
 
     private static GraphAction WithSettings(
         PolicyRun run, PolicyAction action, PolicyResource resource, PolicyNode node, GraphAction known,

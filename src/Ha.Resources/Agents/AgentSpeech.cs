@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Akka.Event;
 using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Agents;
 
@@ -17,10 +18,6 @@ internal sealed partial class AgentSpeech(AgentRequest request, Action<LogLevel,
     public const int MaxLines = 200;
 
     private const string Hidden = "*****";
-    private const int NotRunning = 7;
-    private const int RunningPromoted = 8;
-    private const int Degraded = 190;
-    private const int DegradedPromoted = 191;
 
     private readonly Lazy<IReadOnlyList<string>> _secrets = new(() => SecretsOf(request));
     private int _lines;
@@ -83,8 +80,8 @@ internal sealed partial class AgentSpeech(AgentRequest request, Action<LogLevel,
     // different state.
     private bool IsFailure(int exitCode) => exitCode switch
     {
-        0 or Degraded or DegradedPromoted => false,
-        NotRunning or RunningPromoted when request.Action == "monitor" =>
+        0 or OcfExit.Degraded or OcfExit.DegradedPromoted => false,
+        OcfExit.NotRunning or OcfExit.RunningPromoted when request.Action == OperationName.Monitor =>
             request.Interval > TimeSpan.Zero && exitCode != request.Expected,
         _ => true,
     };

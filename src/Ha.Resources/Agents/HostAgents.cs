@@ -36,7 +36,7 @@ public sealed class HostAgents(
         var found = request.Parameters.Where(pair => SecretChecks.IsReference(pair.Value))
             .Select(pair => parameters[pair.Key]).ToValueList();
         var mayHaveRun = started.Begins(request);
-        var result = error.Length > 0 && request.Action != "stop"
+        var result = error.Length > 0 && request.Action != OperationName.Stop
             ? AgentResult.NotRun(5, error) with { Status = OperationStatus.NoSecrets }
             : await RunWith(request with { Parameters = parameters, Secrets = found }, cancel);
         Addresses?.Ends(request with { Parameters = parameters }, result);

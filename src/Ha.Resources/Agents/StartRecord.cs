@@ -37,7 +37,7 @@ public class StartRecord
     public bool Begins(AgentRequest request)
     {
         var mayRun = MayRun(request.ResourceId);
-        if (request.Action is "start" or "migrate_from")
+        if (request.Action is OperationName.Start or OperationName.MigrateFrom)
         {
             Note(request.ResourceId, mayRun: true);
         }

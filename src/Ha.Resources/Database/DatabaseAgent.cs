@@ -96,7 +96,7 @@ internal abstract class DatabaseAgent<TSettings, TInstance>(
 
     private async Task<(int Code, string Reason)> Act(AgentRequest request, CancellationToken cancel)
     {
-        if (request.Action is "notify")
+        if (request.Action is OperationName.Notify)
         {
             return (OcfExit.Ok, "");
         }
@@ -107,7 +107,8 @@ internal abstract class DatabaseAgent<TSettings, TInstance>(
             return (OcfExit.Misconfigured, error);
         }
 
-        if (!TryFind(request.ResourceId.Split(':')[0], settings, request.Action == "monitor", out var instance, out var missing))
+        if (!TryFind(InstanceId.ResourceOf(request.ResourceId), settings, request.Action == OperationName.Monitor,
+            out var instance, out var missing))
         {
             return (OcfExit.NotInstalled, missing);
         }
@@ -116,11 +117,11 @@ internal abstract class DatabaseAgent<TSettings, TInstance>(
         {
             return request.Action switch
             {
-                "start" => await instance.Start(request.Timeout, cancel),
-                "stop" => await instance.Stop(request.Timeout),
-                "promote" => await instance.Promote(request.Timeout, cancel),
-                "demote" => await instance.Demote(request.Timeout),
-                "monitor" => await instance.Monitor(cancel),
+                OperationName.Start => await instance.Start(request.Timeout, cancel),
+                OperationName.Stop => await instance.Stop(request.Timeout),
+                OperationName.Promote => await instance.Promote(request.Timeout, cancel),
+                OperationName.Demote => await instance.Demote(request.Timeout),
+                OperationName.Monitor => await instance.Monitor(cancel),
                 "validate-all" => await instance.Missing(cancel) is { Length: > 0 } absent
                     ? (OcfExit.NotInstalled, absent) : (OcfExit.Ok, ""),
                 _ => (OcfExit.Unimplemented, $"ha:{type} has no action {SafeText.Of(request.Action)}"),

@@ -100,27 +100,27 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
     {
         switch (request.Action)
         {
-            case "stop":
+            case OperationName.Stop:
                 lock (_gate)
                 {
                     _watched.Remove(request.ResourceId);
                 }
 
                 return new AgentResult(OperationStatus.Done, 0, "", TimeSpan.Zero);
-            case "monitor" when request.Interval == TimeSpan.Zero:
+            case OperationName.Monitor when request.Interval == TimeSpan.Zero:
                 lock (_gate)
                 {
                     return new AgentResult(
                         OperationStatus.Done, _watched.Contains(request.ResourceId) ? 0 : 7, "", TimeSpan.Zero);
                 }
 
-            case "start" or "monitor":
+            case OperationName.Start or OperationName.Monitor:
                 var result = await Run(
                     new FenceRequest
                     {
                         DeviceId = request.ResourceId,
                         Agent = request.Agent,
-                        Action = "monitor",
+                        Action = OperationName.Monitor,
                         Parameters = request.Parameters,
                         Timeout = request.Timeout,
                     },
@@ -132,7 +132,7 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
                         _watched.Add(request.ResourceId);
                     }
 
-                    if (request.Action == "start")
+                    if (request.Action == OperationName.Start)
                     {
                         await Learn(request.Agent, request.Timeout, cancel);
                     }

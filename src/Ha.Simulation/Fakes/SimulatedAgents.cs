@@ -27,14 +27,14 @@ internal sealed class SimulatedAgents(
             // Starting a fence device only means monitoring it from this host. Several hosts may do so at once, so it
             // is not tracked in the ground truth.
             await scheduler.Delay(took);
-            _ = request.Action == "stop" ? _devices.Remove(request.ResourceId)
-                : request.Action == "start" && _devices.Add(request.ResourceId);
+            _ = request.Action == OperationName.Stop ? _devices.Remove(request.ResourceId)
+                : request.Action == OperationName.Start && _devices.Add(request.ResourceId);
             return End(request, new AgentResult(
-                OperationStatus.Done, request.Action != "monitor" || _devices.Contains(request.ResourceId) ? 0 : 7, "", took));
+                OperationStatus.Done, request.Action != OperationName.Monitor || _devices.Contains(request.ResourceId) ? 0 : 7, "", took));
         }
 
         var mayHaveRun = host.Started.Begins(request);
-        if (now.Unrunnable.Contains(request.ResourceId.Split(':')[0]))
+        if (now.Unrunnable.Contains(InstanceId.ResourceOf(request.ResourceId)))
         {
             await scheduler.Delay(TimeSpan.FromMilliseconds(1));
             return End(request, IsThere(boot, cancel)
@@ -42,7 +42,7 @@ internal sealed class SimulatedAgents(
                 : Gone(took));
         }
 
-        var named = $"{request.Action} {request.ResourceId.Split(':')[0]}";
+        var named = $"{request.Action} {InstanceId.ResourceOf(request.ResourceId)}";
         if (now.Hanging.Contains(named))
         {
             await scheduler.Delay(request.Timeout);
@@ -53,7 +53,7 @@ internal sealed class SimulatedAgents(
 
         if (random.Next(100) < now.HangPercent)
         {
-            var mayWork = random.Next(2) == 0 && request.Action is "start" or "promote";
+            var mayWork = random.Next(2) == 0 && request.Action is OperationName.Start or OperationName.Promote;
             await scheduler.Delay(request.Timeout * random.NextDouble());
             if (mayWork && IsThere(boot, cancel))
             {
@@ -88,25 +88,26 @@ internal sealed class SimulatedAgents(
         var runs = host.Running.Contains(request.ResourceId);
         switch (request.Action)
         {
-            case "promote" or "demote" when !runs:
+            case OperationName.Promote or OperationName.Demote when !runs:
                 return new AgentResult(OperationStatus.Done, 7, "does not run", took);
-            case "start" or "promote" when random.Next(100) < now.StartFailPercent:
+            case OperationName.Start or OperationName.Promote when random.Next(100) < now.StartFailPercent:
                 if (random.Next(2) == 0)
                 {
                     Change(request);
                 }
 
                 return new AgentResult(OperationStatus.Done, 1, "does not start", took);
-            case "start" when random.Next(100) < now.HollowPercent:
+            case OperationName.Start when random.Next(100) < now.HollowPercent:
                 return new AgentResult(OperationStatus.Done, 0, "", took);
-            case "stop" when random.Next(100) < now.StopFailPercent && runs:
+            case OperationName.Stop when random.Next(100) < now.StopFailPercent && runs:
                 return new AgentResult(OperationStatus.Done, 1, "does not stop", took);
-            case "stop" when random.Next(100) < now.LiePercent && runs:
+            case OperationName.Stop when random.Next(100) < now.LiePercent && runs:
                 host.Lied.Add(request.ResourceId);
                 return new AgentResult(OperationStatus.Done, 0, "", took);
-            case "monitor" when runs && now.Ill.Length > 0 && request.ResourceId.Split(':')[0] == now.Ill:
+            case OperationName.Monitor when runs && now.Ill.Length > 0 && InstanceId.ResourceOf(
+                request.ResourceId) == now.Ill:
                 return new AgentResult(OperationStatus.Done, 1, "is ill", took);
-            case "monitor":
+            case OperationName.Monitor:
                 return runs && request.Interval > TimeSpan.Zero && random.Next(1000) < now.IllPerMille
                     ? new AgentResult(OperationStatus.Done, 1, "is ill", took)
                     : new AgentResult(OperationStatus.Done, Look(request.ResourceId), "", took);
@@ -123,18 +124,18 @@ internal sealed class SimulatedAgents(
     {
         switch (request.Action)
         {
-            case "start":
+            case OperationName.Start:
                 host.Start(request.ResourceId);
                 witness.ResourceStarted(host.Name, request.ResourceId);
                 break;
-            case "stop":
+            case OperationName.Stop:
                 host.Stop(request.ResourceId);
                 break;
-            case "promote" when host.Running.Contains(request.ResourceId):
+            case OperationName.Promote when host.Running.Contains(request.ResourceId):
                 host.Promote(request.ResourceId, isPromoted: true);
                 witness.ResourceStarted(host.Name, request.ResourceId);
                 break;
-            case "demote":
+            case OperationName.Demote:
                 host.Promote(request.ResourceId, isPromoted: false);
                 break;
         }

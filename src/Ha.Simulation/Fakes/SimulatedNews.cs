@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Ha.Actors.Execution;
+using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Fakes;
 
@@ -37,7 +38,7 @@ internal sealed class SimulatedNews(SimulatedCluster cluster)
         {
             if (host.Running is not null && host.Program == program)
             {
-                host.Node?.Tell(new ExecutorMessage.LookAgain(resource.Split(':')[0]));
+                host.Node?.Tell(new ExecutorMessage.LookAgain(InstanceId.ResourceOf(resource)));
             }
         });
     }

@@ -33,12 +33,12 @@ internal sealed class SimulatedRouterAgents(
 
     private int Act(AgentRequest request)
     {
-        var id = request.ResourceId.Split(':')[0];
+        var id = InstanceId.ResourceOf(request.ResourceId);
         var router = routers.Find(host, id);
         var isFenced = request.Parameters.GetValueOrDefault("class") == "fenced";
         switch (request.Action)
         {
-            case "start":
+            case OperationName.Start:
                 if (router is null)
                 {
                     routers.Start(host, id, request.Parameters);
@@ -46,7 +46,7 @@ internal sealed class SimulatedRouterAgents(
                 }
 
                 return 0;
-            case "stop":
+            case OperationName.Stop:
                 if (!routers.ForgetsRelease || !isFenced)
                 {
                     router?.End();
@@ -54,7 +54,7 @@ internal sealed class SimulatedRouterAgents(
 
                 host.Truth.Stop(request.ResourceId);
                 return 0;
-            case "promote" when router is not null:
+            case OperationName.Promote when router is not null:
                 if (isFenced)
                 {
                     router.Grant((ulong)request.IntendedAt);
@@ -65,18 +65,18 @@ internal sealed class SimulatedRouterAgents(
                 }
 
                 return router.IsActive ? 0 : 1;
-            case "demote" when router is not null:
+            case OperationName.Demote when router is not null:
                 if (!routers.ForgetsRelease || !isFenced)
                 {
                     router.Order(isFenced ? VirtualRouterEventKind.GrantCalledBack : VirtualRouterEventKind.Yield);
                 }
 
                 return 0;
-            case "monitor" when router is null:
+            case OperationName.Monitor when router is null:
                 return 7;
-            case "monitor" when request.Interval > TimeSpan.Zero && !isFenced:
+            case OperationName.Monitor when request.Interval > TimeSpan.Zero && !isFenced:
                 return request.Expected;
-            case "monitor":
+            case OperationName.Monitor:
                 return router!.IsActive ? 8 : 0;
             default:
                 return router is null ? 7 : 0;

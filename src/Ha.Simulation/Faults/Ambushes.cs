@@ -83,7 +83,7 @@ internal sealed class Ambushes(SimulatedCluster cluster, Action<Fault> strike) :
     {
         Turn(host, moved);
         if (_failures.Count > 0 && moved.Changes.Any(committed => committed is
-            { Refusal: "", Change: CibChange.RecordResult { Failure: not null, Entry.Operation: "stop" } }))
+            { Refusal: "", Change: CibChange.RecordResult { Failure: not null, Entry.Operation: OperationName.Stop } }))
         {
             var ambush = _failures.Dequeue();
             Cluster.Scheduler.After(TimeSpan.FromMicroseconds(ambush.Amount), Strike(
@@ -109,7 +109,8 @@ internal sealed class Ambushes(SimulatedCluster cluster, Action<Fault> strike) :
     {
         if (_turns.Count == 0 || !moved.Changes.Any(committed => committed is
             { Refusal: "", Change: CibChange.RecordIntent intent } && intent.Operations.Any(operation =>
-                operation.Node == host.Name && operation.Entry is { Interval.Ticks: 0, Operation: "start" or "promote" }
+                operation.Node == host.Name
+                    && operation.Entry is { Interval.Ticks: 0, Operation: OperationName.Start or OperationName.Promote }
                 && _busy.Contains((host.Name, operation.ResourceId)))))
         {
             return;

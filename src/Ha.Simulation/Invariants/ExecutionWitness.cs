@@ -67,7 +67,7 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
         }
 
         _running[key] = (host.Program, request.Action);
-        if (request.Action is "stop" or "demote" or "monitor" or "notify" or "meta-data" or "validate-all")
+        if (request.Action is OperationName.Stop or OperationName.Demote or OperationName.Monitor or OperationName.Notify or "meta-data" or "validate-all")
         {
             CheckHandsOff(host, request);
             return;
@@ -156,7 +156,7 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
 
     private void CheckHandsOff(SimulatedHost host, AgentRequest request)
     {
-        if (request.Action != "monitor" && host.View is { IsActive: true }
+        if (request.Action != OperationName.Monitor && host.View is { IsActive: true }
             && _unmanagedSince.TryGetValue(request.ResourceId, out var since) && Now - since > s_planGrace
             && !request.Agent.IsFencing && host.ChangedAt < since)
         {
@@ -212,7 +212,7 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
 
     private static int FailCount(Cib cib, CibChange.RecordResult result) =>
         cib.Status.Find(result.Node)?.Attributes.SelectMany(set => set.Values)
-            .Where(pair => pair.Name.StartsWith($"fail-count-{result.ResourceId.Split(':')[0]}#", StringComparison.Ordinal))
+            .Where(pair => pair.Name.StartsWith($"fail-count-{InstanceId.ResourceOf(result.ResourceId)}#", StringComparison.Ordinal))
             .Sum(pair => pair.Value == "INFINITY" ? Score.InfinityValue : int.TryParse(pair.Value, out var count) ? count : 0) ?? 0;
 
     private static IEnumerable<(Resource Owner, Primitive Primitive)> Flatten(Resource resource) => resource switch

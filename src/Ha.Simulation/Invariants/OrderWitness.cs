@@ -15,7 +15,8 @@ internal sealed class OrderWitness(SimulatedCluster cluster) : Witness(cluster)
 
     public override void AgentBegins(SimulatedHost host, AgentRequest request)
     {
-        if (request.Action == "stop" && host.View is { IsActive: true } && host.Truth.Running.Contains(request.ResourceId))
+        if (request.Action == OperationName.Stop && host.View is { IsActive: true } && host.Truth.Running.Contains(
+            request.ResourceId))
         {
             _stopping.Add((host.Name, request.ResourceId));
         }
@@ -29,7 +30,7 @@ internal sealed class OrderWitness(SimulatedCluster cluster) : Witness(cluster)
         var key = (host.Name, request.ResourceId);
         var isNew = !_known.TryGetValue(key, out var before) || before != constraints;
         _known[key] = constraints;
-        if (request.Action != "start" || isNew)
+        if (request.Action != OperationName.Start || isNew)
         {
             return; // The running plan may predate the current constraints.
         }
@@ -52,14 +53,16 @@ internal sealed class OrderWitness(SimulatedCluster cluster) : Witness(cluster)
 
     public override void AgentEnds(SimulatedHost host, AgentRequest request, AgentResult result)
     {
-        if (request.Action == "stop" && _stopping.Remove((host.Name, request.ResourceId)) && result is { Status: OperationStatus.Done, ExitCode: 0 })
+        if (request.Action == OperationName.Stop && _stopping.Remove((host.Name, request.ResourceId))
+            && result is { Status: OperationStatus.Done, ExitCode: 0 })
         {
             _stopped.Add(request.ResourceId);
         }
 
         // A stop may have falsely reported success. A resource that is later started or found running no longer counts
         // as stopped.
-        if (request.Action is "start" or "monitor" && result is { Status: OperationStatus.Done, ExitCode: 0 })
+        if (request.Action is OperationName.Start or OperationName.Monitor
+            && result is { Status: OperationStatus.Done, ExitCode: 0 })
         {
             _stopped.Remove(request.ResourceId);
         }

@@ -38,7 +38,7 @@ internal sealed class PlacementWitness(SimulatedCluster cluster) : Witness(clust
 
     public override void AgentBegins(SimulatedHost host, AgentRequest request)
     {
-        if (request.Agent.IsFencing || request.Action != "start")
+        if (request.Agent.IsFencing || request.Action != OperationName.Start)
         {
             return;
         }
@@ -66,8 +66,8 @@ internal sealed class PlacementWitness(SimulatedCluster cluster) : Witness(clust
     public override void AgentEnds(SimulatedHost host, AgentRequest request, AgentResult result)
     {
         var isGone = result.Status == OperationStatus.Done
-            && (request.Action == "stop" && result.ExitCode == 0
-                || request is { Action: "monitor", Interval.Ticks: 0 } && result.ExitCode == 7);
+            && (request.Action == OperationName.Stop && result.ExitCode == 0
+                || request is { Action: OperationName.Monitor, Interval.Ticks: 0 } && result.ExitCode == 7);
         if (isGone && _mayRun.TryGetValue(request.ResourceId, out var places))
         {
             places.Remove(host.Name);
@@ -91,7 +91,8 @@ internal sealed class PlacementWitness(SimulatedCluster cluster) : Witness(clust
         {
             if (committed is { Change: CibChange.RecordIntent intent, Refusal: "" })
             {
-                foreach (var start in intent.Operations.Where(operation => operation.Entry.Operation == "start"))
+                foreach (var start in intent.Operations.Where(
+                    operation => operation.Entry.Operation == OperationName.Start))
                 {
                     _limits[(start.Node, start.ResourceId)] = Math.Max(
                         LimitOf(before?.Cib, start.ResourceId), LimitOf(moved.View.Cib, start.ResourceId));
@@ -161,7 +162,7 @@ internal sealed class PlacementWitness(SimulatedCluster cluster) : Witness(clust
 
     private static Clone? CloneOf(Cib? cib, string resource)
     {
-        var bare = resource.Split(':')[0];
+        var bare = InstanceId.ResourceOf(resource);
         return cib?.Configuration.Resources.OfType<Clone>().FirstOrDefault(clone =>
             clone.Child.Id == bare || clone.Child is Group group && group.Members.Any(member => member.Id == bare));
     }

@@ -187,7 +187,7 @@ public sealed class RehearsalRun
     {
         var hanging = (ValueList<string>)[$"{_schedule.Action} {_schedule.Resource}"];
         Each(faults => faults with { Hanging = hanging });
-        if (_schedule.Action != "monitor")
+        if (_schedule.Action != OperationName.Monitor)
         {
             Die();
         }
@@ -215,7 +215,7 @@ public sealed class RehearsalRun
                 continue;
             }
 
-            if (_schedule.Action == "stop")
+            if (_schedule.Action == OperationName.Stop)
             {
                 _cluster[host.Name].AgentFaults = _cluster[host.Name].AgentFaults with { Ill = _schedule.Resource };
             }
@@ -329,7 +329,7 @@ public sealed class RehearsalRun
         }
 
         var unfenced = view.Cib.Status.Nodes.FirstOrDefault(node => node.IsMember != true && node.History.Any(history =>
-            history.ResourceId.Split(':')[0] == resource.Id) && view.Cib.Status.Fencing.Any(record =>
+            InstanceId.ResourceOf(history.ResourceId) == resource.Id) && view.Cib.Status.Fencing.Any(record =>
                 record.Target == node.Name && record.State != FencingState.Succeeded));
         if (unfenced is not null)
         {
@@ -337,7 +337,7 @@ public sealed class RehearsalRun
         }
 
         var failed = view.Cib.Status.Nodes.SelectMany(node => node.History
-                .Where(history => history.ResourceId.Split(':')[0] == resource.Id)
+                .Where(history => InstanceId.ResourceOf(history.ResourceId) == resource.Id)
                 .SelectMany(history => history.Entries.Select(entry => (node.Name, Entry: entry))))
             .Where(item => item.Entry.Status is not (OperationStatus.Done or OperationStatus.Pending)
                 || (item.Entry.ExitCode is not (0 or 7 or 8) && item.Entry.Status == OperationStatus.Done))

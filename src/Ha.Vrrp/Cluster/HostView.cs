@@ -21,7 +21,8 @@ public static class HostView
 
     /// <summary>Returns true if an instance of the primitive is promoted on the node.</summary>
     public static bool IsPromoted(Cib cib, string node, string primitive) =>
-        Last(cib, node, primitive) is { Operation: "promote", ExitCode: 0 } or { Operation: "monitor", ExitCode: 8 };
+        Last(cib, node, primitive) is { Operation: OperationName.Promote, ExitCode: 0 }
+            or { Operation: OperationName.Monitor, ExitCode: 8 };
 
     /// <summary>Returns the IDs of the virtual router primitives that are inside clones.</summary>
     public static IReadOnlyList<string> Routers(Configuration configuration) =>
@@ -42,9 +43,10 @@ public static class HostView
     private static HistoryEntry? Last(Cib cib, string node, string primitive)
     {
         var entries = cib.Status.Find(node)?.History
-            .Where(history => history.ResourceId.Split(':')[0] == primitive)
+            .Where(history => InstanceId.ResourceOf(history.ResourceId) == primitive)
             .SelectMany(history => history.Entries).Where(entry => entry.Interval == TimeSpan.Zero).ToList() ?? [];
-        return entries.Exists(entry => entry is { Status: OperationStatus.Pending, Operation: "stop" or "demote" })
+        return entries.Exists(entry =>
+            entry is { Status: OperationStatus.Pending, Operation: OperationName.Stop or OperationName.Demote })
             ? null
             : entries.Where(entry => entry.Status == OperationStatus.Done).MaxBy(entry => entry.CallId);
     }

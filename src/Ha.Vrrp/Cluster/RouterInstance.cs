@@ -11,11 +11,6 @@ namespace Ha.Vrrp.Cluster;
 internal sealed class RouterInstance : IDisposable
 {
     private const int Ok = 0;
-    private const int Failed = 1;
-    private const int NotRunning = 7;
-    private const int IsPromoted = 8;
-    private const int Degraded = 190;
-    private const int DegradedPromoted = 191;
 
     private static readonly TimeSpan s_waitInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan s_goneInterval = TimeSpan.FromMilliseconds(2);
@@ -58,13 +53,13 @@ internal sealed class RouterInstance : IDisposable
         {
             if (_process.IsAlive() && await _process.End(limit / 3) is { Length: > 0 } left)
             {
-                return (Failed, left);
+                return (OcfExit.Failed, left);
             }
 
             _care.Forget();
             if (await _process.Begin(_parameters, limit * 0.8, cancel) is { Length: > 0 } error)
             {
-                return (Failed, error);
+                return (OcfExit.Failed, error);
             }
         }
 
@@ -82,7 +77,7 @@ internal sealed class RouterInstance : IDisposable
         var told = _care.Leave(cancel);
         var left = _process.IsAlive() ? await _process.End(limit * 0.8) : "";
         await told;
-        return left.Length > 0 ? (Failed, left)
+        return left.Length > 0 ? (OcfExit.Failed, left)
             : _process.HoldsAddresses(_parameters) ? await AwaitRelease(limit / 2, cancel)
             : (Ok, "");
     }
@@ -95,19 +90,19 @@ internal sealed class RouterInstance : IDisposable
         var router = _router!;
         if (_process.Role is null)
         {
-            return (NotRunning, "its process does not run");
+            return (OcfExit.NotRunning, "its process does not run");
         }
 
         if (router.Class == "fenced")
         {
             if (!_facts.IsFencingEnabled)
             {
-                return (Failed, "class fenced needs fencing, and it is switched off");
+                return (OcfExit.Failed, "class fenced needs fencing, and it is switched off");
             }
 
             if (epoch == 0)
             {
-                return (Failed, "nobody granted it");
+                return (OcfExit.Failed, "nobody granted it");
             }
         }
 
@@ -119,7 +114,7 @@ internal sealed class RouterInstance : IDisposable
             && await _process.Ask(order, cancel) is { Length: > 0 } error)
         {
             _care.EndGrant();
-            return (Failed, error);
+            return (OcfExit.Failed, error);
         }
 
         if (await Until(role => role == VirtualRouterRole.Active, limit / 2, cancel))
@@ -135,7 +130,7 @@ internal sealed class RouterInstance : IDisposable
             await _process.Ask(new RouterOrder(RouterOrderKind.CallBack), cancel);
         }
 
-        return (Failed, why);
+        return (OcfExit.Failed, why);
     }
 
     /// <summary>Makes the router resign, so that its successor need not wait for a timeout. For class "fenced",
@@ -149,8 +144,8 @@ internal sealed class RouterInstance : IDisposable
         {
             return _process.HoldsAddresses(_parameters)
                 ? await AwaitRelease(limit / 2, cancel) is (Ok, _)
-                    ? (NotRunning, "its process ended") : (Failed, "its process ended, and its addresses are still here")
-                : (NotRunning, "its process ended");
+                    ? (OcfExit.NotRunning, "its process ended") : (OcfExit.Failed, "its process ended, and its addresses are still here")
+                : (OcfExit.NotRunning, "its process ended");
         }
 
         _care.OrderedAway(_process.Role);
@@ -158,12 +153,12 @@ internal sealed class RouterInstance : IDisposable
             router.Class == "fenced" ? RouterOrderKind.CallBack : RouterOrderKind.Yield);
         if (await _process.Ask(order, cancel) is { Length: > 0 } error)
         {
-            return (Failed, error);
+            return (OcfExit.Failed, error);
         }
 
         if (!await Until(role => role is not VirtualRouterRole.Active, limit / 2, cancel))
         {
-            return (Failed, "it does not let go");
+            return (OcfExit.Failed, "it does not let go");
         }
 
         return router.Class == "fenced" ? await AwaitRelease(limit / 3, cancel) : (Ok, "");
@@ -176,18 +171,18 @@ internal sealed class RouterInstance : IDisposable
         using var turn = await Turn(cancel);
         if (!_process.IsAlive())
         {
-            return (NotRunning, "");
+            return (OcfExit.NotRunning, "");
         }
 
         if (await _process.Look(cancel) is not { } look)
         {
-            return (Failed, "its process does not answer");
+            return (OcfExit.Failed, "its process does not answer");
         }
 
         if (!_process.RunsWith(_parameters))
         {
             return await _process.End(TimeSpan.FromSeconds(5)) is { Length: > 0 } left
-                ? (Failed, left) : (NotRunning, "");
+                ? (OcfExit.Failed, left) : (OcfExit.NotRunning, "");
         }
 
         if (!_isWanted)
@@ -197,7 +192,7 @@ internal sealed class RouterInstance : IDisposable
             _isWanted = true;
         }
 
-        return (look.Role == VirtualRouterRole.Active ? IsPromoted : Ok, "");
+        return (look.Role == VirtualRouterRole.Active ? OcfExit.RunningPromoted : Ok, "");
     }
 
     /// <summary>Runs the recurring monitor. Except for class "fenced", an unexpected role is not a failure, because the
@@ -207,23 +202,24 @@ internal sealed class RouterInstance : IDisposable
     {
         if (_process.Role is not { } role)
         {
-            return _process.IsAlive() ? (Failed, "its process does not answer") : (NotRunning, "its process ended");
+            return _process.IsAlive() ? (OcfExit.Failed, "its process does not answer") : (OcfExit.NotRunning, "its process ended");
         }
 
         var isFault = role == VirtualRouterRole.Fault;
         var reason = isFault ? $"unfit: {Words(role)}" : "";
         if (_router!.Class != "fenced")
         {
-            return expected == IsPromoted
-                ? (isFault ? DegradedPromoted : IsPromoted, reason) : (isFault ? Degraded : Ok, reason);
+            return expected == OcfExit.RunningPromoted
+                ? (isFault ? OcfExit.DegradedPromoted : OcfExit.RunningPromoted, reason)
+                : (isFault ? OcfExit.Degraded : Ok, reason);
         }
 
-        return (expected == IsPromoted, role) switch
+        return (expected == OcfExit.RunningPromoted, role) switch
         {
-            (_, VirtualRouterRole.Active) => (IsPromoted, ""),
-            (true, VirtualRouterRole.Fault) => (DegradedPromoted, reason),
+            (_, VirtualRouterRole.Active) => (OcfExit.RunningPromoted, ""),
+            (true, VirtualRouterRole.Fault) => (OcfExit.DegradedPromoted, reason),
             (true, _) => (Ok, $"it let go: {Words(role)}"),
-            (false, VirtualRouterRole.Fault) => (Degraded, reason),
+            (false, VirtualRouterRole.Fault) => (OcfExit.Degraded, reason),
             _ => (Ok, ""),
         };
     }
@@ -245,7 +241,7 @@ internal sealed class RouterInstance : IDisposable
         {
             if (_time.GetElapsedTime(began) > limit)
             {
-                return (Failed, "an address is still set on this host");
+                return (OcfExit.Failed, "an address is still set on this host");
             }
 
             await Task.Delay(s_goneInterval, _time, cancel);

@@ -59,14 +59,14 @@ public sealed class VirtualRouterAgent(
 
     private async Task<(int Code, string Reason)> Act(AgentRequest request, CancellationToken cancel)
     {
-        var id = request.ResourceId.Split(':')[0];
+        var id = InstanceId.ResourceOf(request.ResourceId);
         var (router, mistakes) = VirtualRouterParameters.Read(id, request.Parameters);
         if (router is null)
         {
             return (6, mistakes[0].Fix.Length > 0 ? $"{mistakes[0].Text}; {mistakes[0].Fix}" : mistakes[0].Text);
         }
 
-        if (request.Action == "notify")
+        if (request.Action == OperationName.Notify)
         {
             return (0, "");
         }
@@ -76,13 +76,13 @@ public sealed class VirtualRouterAgent(
         {
             return request.Action switch
             {
-                "start" => await instance.Start(request.Timeout, cancel),
-                "stop" => await instance.Stop(request.Timeout, cancel),
-                "promote" => await instance.Promote((ulong)request.IntendedAt, request.Timeout, cancel),
-                "demote" => await instance.Demote(request.Timeout, cancel),
-                "monitor" when request.Interval == TimeSpan.Zero =>
+                OperationName.Start => await instance.Start(request.Timeout, cancel),
+                OperationName.Stop => await instance.Stop(request.Timeout, cancel),
+                OperationName.Promote => await instance.Promote((ulong)request.IntendedAt, request.Timeout, cancel),
+                OperationName.Demote => await instance.Demote(request.Timeout, cancel),
+                OperationName.Monitor when request.Interval == TimeSpan.Zero =>
                     await instance.Probe(cancel),
-                "monitor" => instance.Monitor(request.Expected),
+                OperationName.Monitor => instance.Monitor(request.Expected),
                 "validate-all" => instance.Validate(),
                 _ => (3, $"ha:virtual-router has no action {SafeText.Of(request.Action)}"),
             };

@@ -55,7 +55,8 @@ internal static class RestartCommand
     // disabled, since there is then nothing to restart.
     private static string? Find(Cib cib, string resource, out string? before)
     {
-        var sets = CibNames.AllResources(cib.Configuration).First(one => one.Id == resource.Split(':')[0]).Meta;
+        var sets = CibNames.AllResources(cib.Configuration).First(
+            one => one.Id == InstanceId.ResourceOf(resource)).Meta;
         var roles = sets
             .SelectMany(set => set.Values.Where(pair => pair.Name == Role).Select(pair => (set.Id, pair.Value)))
             .ToList();

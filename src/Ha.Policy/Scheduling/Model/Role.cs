@@ -1,3 +1,5 @@
+using Ha.InformationBase.Model;
+
 namespace Ha.Policy.Scheduling.Model;
 
 /// <summary>The role of a resource instance. The values are in ascending order, and the code compares them.</summary>
@@ -73,20 +75,20 @@ internal enum QuorumPolicy
 /// <summary>The names of actions, as used by agents and in the transition graph.</summary>
 internal static class Tasks
 {
-    public const string Start = "start";
+    public const string Start = OperationName.Start;
     public const string Started = "running";
-    public const string Stop = "stop";
+    public const string Stop = OperationName.Stop;
     public const string Stopped = "stopped";
-    public const string Monitor = "monitor";
-    public const string Promote = "promote";
+    public const string Monitor = OperationName.Monitor;
+    public const string Promote = OperationName.Promote;
     public const string Promoted = "promoted";
-    public const string Demote = "demote";
+    public const string Demote = OperationName.Demote;
     public const string Demoted = "demoted";
-    public const string Notify = "notify";
+    public const string Notify = OperationName.Notify;
     public const string Notified = "notified";
-    public const string MigrateTo = "migrate_to";
-    public const string MigrateFrom = "migrate_from";
-    public const string ReloadAgent = "reload-agent";
+    public const string MigrateTo = OperationName.MigrateTo;
+    public const string MigrateFrom = OperationName.MigrateFrom;
+    public const string ReloadAgent = OperationName.ReloadAgent;
     public const string Cancel = "cancel";
     public const string Delete = "delete";
     public const string LrmDelete = "lrm_delete";

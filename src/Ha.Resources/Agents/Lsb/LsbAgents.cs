@@ -32,8 +32,8 @@ public sealed class LsbAgents(
 
         var action = request.Action switch
         {
-            "monitor" => "status",
-            "start" or "stop" or "status" or "restart" or "reload" or "force-reload" => request.Action,
+            OperationName.Monitor => "status",
+            OperationName.Start or OperationName.Stop or "status" or "restart" or "reload" or "force-reload" => request.Action,
             _ => "",
         };
         if (action.Length == 0)

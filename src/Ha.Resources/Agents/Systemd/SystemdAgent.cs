@@ -51,8 +51,9 @@ public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunFolder)
 
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(request.Timeout);
-        var isToStay = request is { Action: "monitor", Interval.Ticks: 0 } && !IsUnmanaged(request.ResourceId);
-        if (request.Action != "monitor")
+        var isToStay = request is { Action: OperationName.Monitor, Interval.Ticks: 0 } && !IsUnmanaged(
+            request.ResourceId);
+        if (request.Action != OperationName.Monitor)
         {
             _watch.Forget(request.ResourceId);
         }
@@ -60,7 +61,7 @@ public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunFolder)
         var run = new UnitRun(_bus, runFolder, request.Action, unit, isToStay, limit.Token);
         var answer = await Follow(run, limit.Token);
         cancel.ThrowIfCancellationRequested();
-        if (answer is { ExitCode: 0 } && request.Action is not ("stop" or "validate-all")
+        if (answer is { ExitCode: 0 } && request.Action is not (OperationName.Stop or "validate-all")
             && await _bus.Connect(limit.Token) is { Connection: { } connection })
         {
             _watch.Watch(request.ResourceId, run.Path, connection);

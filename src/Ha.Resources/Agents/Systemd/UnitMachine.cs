@@ -1,3 +1,5 @@
+using Ha.InformationBase.Model;
+
 namespace Ha.Resources.Agents.Systemd;
 
 /// <summary>The state of the systemd job for an operation on a unit.</summary>
@@ -42,12 +44,6 @@ internal abstract record UnitStep
 /// waits for it. Sources: org.freedesktop.systemd1(5); OCF exit codes.</summary>
 internal static class UnitMachine
 {
-    private const int Success = 0;
-    private const int Failure = 1;
-    private const int Unimplemented = 3;
-    private const int NotInstalled = 5;
-    private const int NotRunning = 7;
-
     private static readonly UnitStep s_wait = new UnitStep.Wait();
 
     /// <summary>Returns the next step of an operation.</summary>
@@ -56,17 +52,17 @@ internal static class UnitMachine
     /// <param name="progress">The state of the operation's job.</param>
     public static UnitStep Next(string action, UnitState unit, UnitProgress progress) => action switch
     {
-        "monitor" or "status" => Look(unit),
-        "start" or "restart" or "reload" => Start(action, unit, progress),
-        "stop" => Stop(unit, progress),
-        "validate-all" => Missing(unit) ?? new UnitStep.Answer(Success, ""),
-        _ => new UnitStep.Answer(Unimplemented, $"a unit of systemd has no action {SafeText.Of(action)}"),
+        OperationName.Monitor or "status" => Look(unit),
+        OperationName.Start or "restart" or "reload" => Start(action, unit, progress),
+        OperationName.Stop => Stop(unit, progress),
+        "validate-all" => Missing(unit) ?? new UnitStep.Answer(OcfExit.Ok, ""),
+        _ => new UnitStep.Answer(OcfExit.Unimplemented, $"a unit of systemd has no action {SafeText.Of(action)}"),
     };
 
     /// <summary>Returns success if an operation other than stop timed out only because the unit is reloading. Otherwise
     /// returns null, and the operation counts as timed out.</summary>
     public static UnitStep.Answer? WhenLate(string action, UnitState unit) =>
-        action != "stop" && unit.Active is "reloading" or "refreshing" ? new UnitStep.Answer(Success, "") : null;
+        action != OperationName.Stop && unit.Active is "reloading" or "refreshing" ? new UnitStep.Answer(OcfExit.Ok, "") : null;
 
     /// <summary>Describes a unit for messages: its state, result and main process.</summary>
     public static string Show(UnitState unit) =>
@@ -77,11 +73,11 @@ internal static class UnitMachine
 
     private static UnitStep Look(UnitState unit) => unit.Active switch
     {
-        "active" => new UnitStep.Answer(Success, ""),
+        "active" => new UnitStep.Answer(OcfExit.Ok, ""),
         "activating" or "deactivating" or "reloading" or "refreshing" => s_wait,
-        "inactive" => Missing(unit) ?? new UnitStep.Answer(NotRunning, ""),
-        "failed" => new UnitStep.Answer(NotRunning, Show(unit)),
-        _ => new UnitStep.Answer(Failure, Show(unit)),
+        "inactive" => Missing(unit) ?? new UnitStep.Answer(OcfExit.NotRunning, ""),
+        "failed" => new UnitStep.Answer(OcfExit.NotRunning, Show(unit)),
+        _ => new UnitStep.Answer(OcfExit.Failed, Show(unit)),
     };
 
     private static UnitStep Start(string action, UnitState unit, UnitProgress progress)
@@ -93,13 +89,13 @@ internal static class UnitMachine
 
         if (progress is UnitProgress.Fresh)
         {
-            var isUp = action == "start" && unit is { Active: "active", HasJob: false };
+            var isUp = action == OperationName.Start && unit is { Active: "active", HasJob: false };
             if (unit.Active is "inactive" or "failed" && Missing(unit) is { } missing)
             {
                 return missing;
             }
 
-            return isUp ? new UnitStep.Answer(Success, "") : new UnitStep.Submit(action switch
+            return isUp ? new UnitStep.Answer(OcfExit.Ok, "") : new UnitStep.Submit(action switch
             {
                 "restart" => "RestartUnit",
                 "reload" => "ReloadUnit",
@@ -110,38 +106,38 @@ internal static class UnitMachine
         var result = ((UnitProgress.Ended)progress).Result;
         return unit.Active switch
         {
-            "active" => new UnitStep.Answer(Success, ""),
+            "active" => new UnitStep.Answer(OcfExit.Ok, ""),
             "reloading" or "refreshing" => s_wait,
             "activating" or "deactivating" when result == "done" => s_wait,
-            "inactive" when result == "done" => new UnitStep.Answer(Failure, unit.ConditionHeld
+            "inactive" when result == "done" => new UnitStep.Answer(OcfExit.Failed, unit.ConditionHeld
                 ? $"{Show(unit)}: it ended at once; a unit that does its work and ends needs RemainAfterExit=yes"
                 : $"{Show(unit)}: one of its conditions does not hold (systemctl status {unit.Name})"),
             _ => new UnitStep.Answer(
-                Failure, $"{Show(unit)}{(result == "done" ? "" : $"; the job ended with: {SafeText.Of(result)}")}"),
+                OcfExit.Failed, $"{Show(unit)}{(result == "done" ? "" : $"; the job ended with: {SafeText.Of(result)}")}"),
         };
     }
 
     private static UnitStep Stop(UnitState unit, UnitProgress progress) => (unit.Active, progress) switch
     {
         ("failed", UnitProgress.Fresh or UnitProgress.Ended) when unit.MainProcess != 0 =>
-            new UnitStep.Answer(Failure, $"{Show(unit)}, which does not end"),
-        ("inactive" or "failed", UnitProgress.Ended) => new UnitStep.Answer(Success, ""),
-        ("inactive" or "failed", UnitProgress.Fresh) when !unit.HasJob => new UnitStep.Answer(Success, ""),
+            new UnitStep.Answer(OcfExit.Failed, $"{Show(unit)}, which does not end"),
+        ("inactive" or "failed", UnitProgress.Ended) => new UnitStep.Answer(OcfExit.Ok, ""),
+        ("inactive" or "failed", UnitProgress.Fresh) when !unit.HasJob => new UnitStep.Answer(OcfExit.Ok, ""),
         (_, UnitProgress.Fresh) => new UnitStep.Submit("StopUnit"),
         (_, UnitProgress.Asked) or ("deactivating", _) => s_wait,
         ("activating", UnitProgress.Ended { Result: "done" }) => new UnitStep.Submit("StopUnit"),
         (_, UnitProgress.Ended ended) =>
-            new UnitStep.Answer(Failure, $"{Show(unit)}; the job ended with: {SafeText.Of(ended.Result)}"),
+            new UnitStep.Answer(OcfExit.Failed, $"{Show(unit)}; the job ended with: {SafeText.Of(ended.Result)}"),
         _ => s_wait,
     };
 
     private static UnitStep.Answer? Missing(UnitState unit) => unit.Load switch
     {
         "not-found" => new UnitStep.Answer(
-            NotInstalled, $"systemd has no unit {unit.Name} here: is its package installed?"),
-        "masked" => new UnitStep.Answer(NotInstalled, $"{unit.Name} is masked here: systemctl unmask {unit.Name}"),
+            OcfExit.NotInstalled, $"systemd has no unit {unit.Name} here: is its package installed?"),
+        "masked" => new UnitStep.Answer(OcfExit.NotInstalled, $"{unit.Name} is masked here: systemctl unmask {unit.Name}"),
         "bad-setting" or "error" => new UnitStep.Answer(
-            NotInstalled, $"systemd cannot load {unit.Name}: systemctl status {unit.Name} says why"),
+            OcfExit.NotInstalled, $"systemd cannot load {unit.Name}: systemctl status {unit.Name} says why"),
         _ => null,
     };
 }

@@ -1,3 +1,4 @@
+using Ha.InformationBase.Model;
 using Ha.Resources.Linux.Dbus;
 
 namespace Ha.Resources.Agents.Systemd;
@@ -78,7 +79,7 @@ internal sealed class UnitRun(
 
     private void Add()
     {
-        if (action == "start" && _note.Length == 0)
+        if (action == OperationName.Start && _note.Length == 0)
         {
             _note = UnitDropIn.Write(runFolder, _unit);
         }
@@ -134,7 +135,7 @@ internal sealed class UnitRun(
                 progress = AfterSignals(watch, progress) is UnitProgress.Ended ended ? ended : new UnitProgress.Ended("done");
             }
 
-            if (action == "stop" && progress is UnitProgress.Fresh)
+            if (action == OperationName.Stop && progress is UnitProgress.Fresh)
             {
                 await TakeTriggersAlong(connection, "StopUnit");
             }
@@ -167,7 +168,7 @@ internal sealed class UnitRun(
     // ha.service may begin to stop after the stop job was submitted. The job then waits for the daemon to exit, so it
     // is resubmitted without dependencies.
     private async Task<UnitProgress> AfterWait(DbusConnection connection, UnitProgress progress) =>
-        progress is UnitProgress.Asked && action == "stop" && !_isPastOrder
+        progress is UnitProgress.Asked && action == OperationName.Stop && !_isPastOrder
             && await OwnUnitStops(connection)
             ? new UnitProgress.Fresh()
             : progress;
@@ -180,7 +181,7 @@ internal sealed class UnitRun(
             return (null, refusal);
         }
 
-        if (action == "start" && method == "StartUnit")
+        if (action == OperationName.Start && method == "StartUnit")
         {
             await TakeTriggersAlong(connection, method);
         }
@@ -205,7 +206,8 @@ internal sealed class UnitRun(
     private async Task<UnitStep.Answer?> LoadDropIn(DbusConnection connection, string path)
     {
         var file = UnitDropIn.PathOf(runFolder, _unit);
-        if (action != "start" || _last!.DropIns.Contains(file, StringComparer.Ordinal) || !File.Exists(file))
+        if (action != OperationName.Start || _last!.DropIns.Contains(file, StringComparer.Ordinal) || !File.Exists(
+            file))
         {
             return null;
         }
@@ -246,7 +248,7 @@ internal sealed class UnitRun(
 
     private UnitStep.Answer Settle(UnitStep.Answer answer)
     {
-        if (action == "stop" && answer.ExitCode == 0)
+        if (action == OperationName.Stop && answer.ExitCode == 0)
         {
             UnitDropIn.Remove(runFolder, _unit);
         }
@@ -265,7 +267,7 @@ internal sealed class UnitRun(
                 _trouble = text;
                 return null;
             case "NoSuchUnit" or "LoadFailed" or "InvalidName":
-                return action == "stop" ? new UnitStep.Answer(0, "") : new UnitStep.Answer(5, text);
+                return action == OperationName.Stop ? new UnitStep.Answer(0, "") : new UnitStep.Answer(5, text);
             case "UnitMasked":
                 return new UnitStep.Answer(5, $"{text} (systemctl unmask {_unit})");
             case "AccessDenied" or "InteractiveAuthorizationRequired":

@@ -31,11 +31,12 @@ public sealed class AddressWatch(Action<string> happened) : IDisposable
         }
 
         address = VipChecks.WithoutScope(address);
-        var isHere = result is { Status: OperationStatus.Done, ExitCode: 0 } && request.Action is "start" or "monitor";
+        var isHere = result is { Status: OperationStatus.Done, ExitCode: 0 } && request.Action is OperationName.Start
+            or OperationName.Monitor;
         if (isHere ? Hold(request.ResourceId, address) : Drop(request.ResourceId))
         {
             Holds(Addresses());
-            if (isHere && request.Action == "start")
+            if (isHere && request.Action == OperationName.Start)
             {
                 Came(address);
             }

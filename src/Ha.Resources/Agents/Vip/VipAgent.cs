@@ -105,7 +105,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             return (0, "");
         }
 
-        if (request.Action is not ("start" or "stop" or "monitor"))
+        if (request.Action is not (OperationName.Start or OperationName.Stop or OperationName.Monitor))
         {
             return (3, $"ha:vip has no action {SafeText.Of(request.Action)}");
         }
@@ -126,14 +126,14 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         {
             // The address belongs to the host and not to the cluster, so a stop succeeds without removing it.
             Release(request.ResourceId);
-            return (request.Action == "stop" ? 0 : 6,
+            return (request.Action == OperationName.Stop ? 0 : 6,
                 $"{own.Address} is this host's own address, on {NameOf(own.Device)}: write one into parameter ip that no host has");
         }
 
         return request.Action switch
         {
-            "start" => Start(request, place, nic, prefixText is null ? null : prefix),
-            "stop" => Stop(request, place, forms),
+            OperationName.Start => Start(request, place, nic, prefixText is null ? null : prefix),
+            OperationName.Stop => Stop(request, place, forms),
             _ => Monitor(request, place, forms),
         };
     }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Linux.Cgroups;
 
@@ -29,11 +30,11 @@ internal static class GroupChecks
     /// <summary>True if the action may leave a process running, so that the agent must be in its cgroup before it
     /// starts.</summary>
     public static bool MayLeaveSomething(string action) =>
-        action is not ("monitor" or "status" or "stop" or "demote" or "notify" or "validate-all" or "meta-data");
+        action is not (OperationName.Monitor or "status" or OperationName.Stop or OperationName.Demote or OperationName.Notify or "validate-all" or "meta-data");
 
     /// <summary>True if an agent's exit code for this action means that the resource is running on this node.</summary>
     public static bool Runs(string action, int exitCode) =>
-        exitCode is 0 or 8 or 9 or 190 or 191 && action is not ("stop" or "notify" or "validate-all" or "meta-data");
+        exitCode is 0 or 8 or 9 or 190 or 191 && action is not (OperationName.Stop or OperationName.Notify or "validate-all" or "meta-data");
 
     /// <summary>True if a recurring monitor found the resource not running. The cluster then stops the resource first,
     /// and leftover processes are checked after that stop.</summary>
