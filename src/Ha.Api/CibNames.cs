@@ -16,7 +16,7 @@ internal static class CibNames
     public static string? UnknownResource(Cib cib, string name)
     {
         var ids = AllResources(cib.Configuration).Select(resource => resource.Id).ToList();
-        return ids.Contains(name.Split(':')[0], StringComparer.Ordinal) ? null : Missing("resource", name, ids);
+        return ids.Contains(InstanceId.ResourceOf(name), StringComparer.Ordinal) ? null : Missing("resource", name, ids);
     }
 
     /// <summary>Returns the error for a name that matches neither a resource nor a node.</summary>

@@ -10,12 +10,6 @@ public sealed class Timeline
     private const int MaxLines = 20_000;
     private readonly Queue<(TimeSpan At, string Host, string Text)> _lines = new();
 
-    /// <summary>The number of lines kept.</summary>
-    public int Count => _lines.Count;
-
-    /// <summary>The lines, oldest first.</summary>
-    public IEnumerable<(TimeSpan At, string Host, string Text)> Lines => _lines;
-
     /// <summary>Appends an event.</summary>
     public void Add(TimeSpan at, string host, string text)
     {

@@ -28,7 +28,7 @@ internal static class WhyView
             return InstancesWhy.OfSeveral(view, name, parts, on, events);
         }
 
-        var id = name.Split(':')[0];
+        var id = InstanceId.ResourceOf(name);
         if (plan.Resources.FirstOrDefault(resource => resource.Id == id) is { } found)
         {
             return OfResource(view, found, on, events);

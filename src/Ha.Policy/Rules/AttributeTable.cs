@@ -12,14 +12,8 @@ public sealed class AttributeTable
     /// <summary>The Unix time at which a rule of one of the sets may change its result; null for never.</summary>
     public long? ChangesAt { get; private set; }
 
-    /// <summary>The number of names in the table.</summary>
-    public int Count => _values.Count;
-
     /// <summary>The value for a name; null if it is not set.</summary>
     public string? this[string name] => _values.TryGetValue(name, out var pair) ? pair.Value : null;
-
-    /// <summary>Returns the pair for a name, with its origin; null if it is not set.</summary>
-    public NameValue? Find(string name) => _values.TryGetValue(name, out var pair) ? pair : null;
 
     /// <summary>Adds the values for names that are not set yet. Sets with a higher score take precedence. Among equal
     /// scores the last set wins, as in Pacemaker, so a primitive's own set overrides its template's.</summary>
@@ -61,19 +55,6 @@ public sealed class AttributeTable
         else
         {
             _values.TryAdd(pair.Name, pair);
-        }
-    }
-
-    /// <summary>Adds values and replaces existing ones. Used to let transient node attributes override permanent
-    /// ones.</summary>
-    public void Overwrite(ValueList<AttributeSet> sets, in RuleInput input)
-    {
-        var over = new AttributeTable();
-        over.Add(sets, input);
-        ChangesAt = RuleOutcome.Earlier(ChangesAt, over.ChangesAt);
-        foreach (var (name, pair) in over.ToMap())
-        {
-            _values[name] = pair;
         }
     }
 

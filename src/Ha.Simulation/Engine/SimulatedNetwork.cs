@@ -33,9 +33,6 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
     /// <inheritdoc/>
     public EngineFaults Faults { get; set; }
 
-    /// <summary>The number of ring formations so far.</summary>
-    public int RingCount => _ringCount;
-
     /// <inheritdoc/>
     public void StartEngine(uint node)
     {

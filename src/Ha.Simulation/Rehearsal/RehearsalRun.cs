@@ -209,7 +209,7 @@ public sealed class RehearsalRun
     {
         foreach (var host in _cluster.World.Hosts)
         {
-            var name = host.Running.FirstOrDefault(name => name.Split(':')[0] == _schedule.Resource);
+            var name = host.Running.FirstOrDefault(name => InstanceId.ResourceOf(name) == _schedule.Resource);
             if (name is null)
             {
                 continue;
@@ -242,7 +242,7 @@ public sealed class RehearsalRun
         var end = _cluster.Scheduler.Now + _subject.LongestStop + TimeSpan.FromSeconds(60);
         Ask(node, "on");
         Await(end, () => _cluster.World[node].Running.All(name => !_subject.Resources.Any(resource =>
-            name.Split(':')[0] == resource.Id)), () =>
+            InstanceId.ResourceOf(name) == resource.Id)), () =>
         {
             _cluster.PowerOff(node);
             _cluster.Scheduler.After(_schedule.Length, () =>

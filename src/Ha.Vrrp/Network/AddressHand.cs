@@ -139,9 +139,6 @@ internal sealed class AddressHand : IDisposable
     /// <summary>Returns true while a router's addresses are installed.</summary>
     public bool Holds(int router) => Volatile.Read(ref _isHeld[router]);
 
-    /// <summary>Wakes the thread. Safe to call from any thread.</summary>
-    public void Look() => _signal.Raise();
-
     /// <summary>Stops the thread and closes its descriptors.</summary>
     public void Dispose()
     {

@@ -72,9 +72,6 @@ internal static class LinkFilter
     /// <summary>Returns a filter that drops everything, for sockets that never read.</summary>
     public static LinkNative.FilterStep[] Nothing() => [Step(Return, 0)];
 
-    /// <summary>Converts an IPv4 address to the integer that the filter compares.</summary>
-    public static uint NumberOf(ReadOnlySpan<byte> address) => BinaryPrimitives.ReadUInt32BigEndian(address);
-
     private static LinkNative.FilterStep Step(ushort code, uint value, byte ifTrue = 0, byte ifFalse = 0) =>
         new() { Code = code, Value = value, IfTrue = ifTrue, IfFalse = ifFalse };
 }

@@ -96,9 +96,6 @@ public sealed class VrrpLink : IDisposable
     /// <summary>Why the advertisement thread has no real-time priority; empty if it has.</summary>
     public string PriorityProblem => _loop.PriorityProblem;
 
-    /// <summary>The number of events dropped because a queue was full.</summary>
-    public long LostEvents => _loop.Events.Lost + _hand.Events.Lost;
-
     /// <summary>The clock of the real-time path, in nanoseconds since boot.</summary>
     public static long Now => LinkClock.Now;
 

@@ -38,8 +38,6 @@ internal static class FenceActions
         return action;
     }
 
-    public static bool IsFence(PolicyAction action) => action.Is(Tasks.Fence);
-
     /// <summary>Sets the delay, in seconds, for fencing the node with the highest total resource priority, so that this
     /// node wins a fencing race in a split brain. Source: Pacemaker Explained, priority-fencing-delay.</summary>
     public static void AddPriorityDelay(PolicyRun run, PolicyAction fencing, PolicyNode target)

@@ -48,8 +48,4 @@ internal sealed class PendingIndex
 
         return null;
     }
-
-    /// <summary>Returns true if a probe of the resource is pending on the node.</summary>
-    public bool IsProbing(PolicyResource resource, PolicyNode node) =>
-        _entries.TryGetValue((resource.HistoryId, node.Index), out var entry) && entry.Operation == Tasks.Monitor;
 }

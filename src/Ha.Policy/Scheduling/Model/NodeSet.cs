@@ -8,6 +8,4 @@ internal sealed class NodeSet(int nodeCount)
     public bool Has(PolicyNode node) => (_bits[node.Index >> 6] & (1UL << (node.Index & 63))) != 0;
 
     public void Add(PolicyNode node) => _bits[node.Index >> 6] |= 1UL << (node.Index & 63);
-
-    public void Remove(PolicyNode node) => _bits[node.Index >> 6] &= ~(1UL << (node.Index & 63));
 }

@@ -179,8 +179,6 @@ internal sealed class PolicyAction
     /// required.</summary>
     public bool IsDanglingMigration { get; set; }
 
-    public bool IsBlocked { get; set; }
-
     public int RequiredRunnableBefore { get; set; }
 
     public int RunnableBefore { get; set; }
@@ -188,11 +186,6 @@ internal sealed class PolicyAction
     // ---- settings
 
     public Requirement Needs { get; set; }
-
-    public FailureResponse OnFailure { get; set; } = FailureResponse.Restart;
-
-    /// <summary>The resource's role after this action fails.</summary>
-    public Role FailureRole { get; set; } = Role.Unknown;
 
     public OperationDefinition? Definition { get; set; }
 
@@ -217,19 +210,8 @@ internal sealed class PolicyAction
     /// <summary>The orderings to the actions that come after this one.</summary>
     public ref LinkList After => ref _after;
 
-    public PolicyAction? PreNotify { get; set; }
-
-    public PolicyAction? PreNotified { get; set; }
-
-    public PolicyAction? PostNotify { get; set; }
-
-    public PolicyAction? PostNotified { get; set; }
-
     public bool Is(string task) => ReferenceEquals(Task, task)
         || (Task.Length == task.Length && string.Equals(Task, task, StringComparison.Ordinal));
-
-    public bool HasNotification(bool isPost, out PolicyAction? action) =>
-        (action = isPost ? PostNotify : PreNotify) is not null;
 
     public void SetMeta(string name, string value) => Meta = NameTable.With(Meta, name, value);
 
@@ -245,16 +227,5 @@ internal sealed class PolicyLink
     public required PolicyAction Action { get; init; }
 
     public OrderKind Kind { get; set; }
-
-    /// <summary>Whether the ordering has been written to the graph as an input.</summary>
-    public LinkState State { get; set; }
 }
 
-/// <summary>How an ordering was handled when the graph was written.</summary>
-internal enum LinkState
-{
-    Undecided,
-    Written,
-    Duplicate,
-    LeftOut,
-}

@@ -57,8 +57,6 @@ internal sealed class PolicyNode
     /// <summary>True if this remote node has been fenced since it was last connected.</summary>
     public bool WasRemoteFenced { get; set; }
 
-    public bool IsUnfenced { get; set; }
-
     /// <summary>The reason for the first request to fence the node; null if there is no request.</summary>
     public string? FencingReason { get; set; }
 

@@ -103,8 +103,6 @@ internal sealed class PolicyResource
 
     public Role Role { get; set; } = Role.Unknown;
 
-    public Role OriginalRole { get; set; } = Role.Unknown;
-
     /// <summary>The nodes where the resource is active, in the order in which they were found.</summary>
     public List<PolicyNode> ActiveOn { get; } = [];
 
@@ -190,8 +188,6 @@ internal sealed class PolicyResource
     /// <summary>True while the resource's restart actions are being created.</summary>
     public bool IsRestarting { get; set; }
 
-    public bool IsFencedOnRestart { get; set; }
-
     /// <summary>True if a reload is scheduled.</summary>
     public bool IsReloading { get; set; }
 
@@ -211,8 +207,6 @@ internal sealed class PolicyResource
 
     /// <summary>A clone's notification state, maintained by the notification stage; null for other resources.</summary>
     public object? Notifications { get; set; }
-
-    public object? Scratch { get; set; }
 
     /// <summary>The evaluated parameters by node index, with -1 for no specific node. Maintained by
     /// <see cref="Parameters"/>.</summary>

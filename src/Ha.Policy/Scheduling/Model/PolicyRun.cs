@@ -47,8 +47,6 @@ internal sealed class PolicyRun
     /// <summary>The failed operations, as listed by <c>crm_simulate</c> and <c>ha status</c>.</summary>
     public List<FailedOperation> Failures { get; } = [];
 
-    public List<PolicyNode> NodesToClear { get; } = [];
-
     /// <summary>The fail counts to clear, with the reasons. Those of remote connections may have to wait for
     /// fencing.</summary>
     public List<ExpiredFailCount> ExpiredFailCounts { get; } = [];
@@ -193,8 +191,6 @@ internal sealed class PolicyRun
     }
 
     public PolicyNode? FindNode(string name) => _nodeByName.GetValueOrDefault(name);
-
-    public PolicyNode? FindNodeById(string id) => _nodeById.GetValueOrDefault(id) ?? _nodeByName.GetValueOrDefault(id);
 
     public PolicyNode? FindNodeByIdAlone(string id) => _nodeById.GetValueOrDefault(id);
 

@@ -96,5 +96,4 @@ internal static class Tasks
     public const string Fence = "stonith";
     public const string Shutdown = "do_shutdown";
     public const string MaintenanceNodes = "maintenance_nodes";
-    public const string OneOrMore = "one-or-more";
 }

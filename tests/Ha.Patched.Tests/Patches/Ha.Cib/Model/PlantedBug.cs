@@ -169,6 +169,9 @@ public static class PlantedBugs
     /// <summary>The one; <see cref="PlantedBug.None"/> outside of the tests that plant.</summary>
     public static PlantedBug Active { get; set; }
 
+    /// <summary>True if any bug is active.</summary>
+    public static bool IsAnyPlanted => Active != PlantedBug.None;
+
     /// <summary>True while a test has planted this one.</summary>
     public static bool Has(PlantedBug bug) => Active == bug;
 }
