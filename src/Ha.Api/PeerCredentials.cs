@@ -1,10 +1,10 @@
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
+using Ha.Resources.Linux;
 
 namespace Ha.Api;
 
 /// <summary>The credentials of a Unix socket's client, as reported by the kernel.</summary>
-internal sealed partial record PeerCredentials(int ProcessId, int UserId, int GroupId)
+internal sealed record PeerCredentials(int ProcessId, int UserId, int GroupId)
 {
     private const int SocketLevel = 1;
     private const int PeerCredentialOption = 17;
@@ -13,7 +13,7 @@ internal sealed partial record PeerCredentials(int ProcessId, int UserId, int Gr
     public const string ClientGroup = "haclient";
 
     /// <summary>The effective user id of this process.</summary>
-    public static int OwnUserId => (int)Geteuid();
+    public static int OwnUserId => (int)Libc.geteuid();
 
     /// <summary>Reads SO_PEERCRED from a socket. Returns null if it is unavailable.</summary>
     public static PeerCredentials? Of(Socket socket)
@@ -38,9 +38,6 @@ internal sealed partial record PeerCredentials(int ProcessId, int UserId, int Gr
 
     /// <summary>Returns the user name for the audit log, or "uid N" if the user has no name.</summary>
     public string Principal(IAccounts accounts) => accounts.NameOf(UserId) ?? $"uid {UserId}";
-
-    [LibraryImport("libc", EntryPoint = "geteuid")]
-    private static partial uint Geteuid();
 }
 
 /// <summary>Looks up this host's users and groups.</summary>

@@ -1,12 +1,12 @@
 using System.Collections;
 using System.Reflection;
-using System.Runtime.InteropServices;
+using Ha.Resources.Linux;
 
 namespace Ha.Cli;
 
 /// <summary>Tunes the .NET runtime for long CPU-bound work. By default <c>ha</c> is tuned for fast startup and low
 /// latency, and delays JIT optimization. The runtime reads these settings only at startup.</summary>
-internal static partial class LongWork
+internal static class LongWork
 {
     private const string Setting = "DOTNET_TC_CallCountingDelayMs";
 
@@ -30,9 +30,6 @@ internal static partial class LongWork
             "DOTNET_GCgen0size=8000000",
             null,
         ];
-        _ = Execute(program, arguments, environment);
+        _ = Libc.execve(program, arguments, environment);
     }
-
-    [LibraryImport("libc", EntryPoint = "execve", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Execute(string program, string?[] arguments, string?[] environment);
 }

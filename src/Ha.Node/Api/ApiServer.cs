@@ -1,9 +1,9 @@
-using System.Runtime.InteropServices;
 using System.Text.Json.Serialization.Metadata;
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Cli;
 using Ha.InformationBase.Model;
+using Ha.Resources.Linux;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
@@ -17,7 +17,7 @@ namespace Ha.Node.Api;
 
 /// <summary>The node's API server: HTTP and JSON on a Unix socket, for the CLI and other local programs. Clients are
 /// authorized by their socket credentials (SO_PEERCRED) before any request is read.</summary>
-internal sealed partial class ApiServer : IAsyncDisposable
+internal sealed class ApiServer : IAsyncDisposable
 {
     private const UnixFileMode FolderMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
         | UnixFileMode.GroupRead | UnixFileMode.GroupExecute;
@@ -201,10 +201,7 @@ internal sealed partial class ApiServer : IAsyncDisposable
         if (new FileAccounts().GroupId("haclient") is { } group)
         {
             // If the daemon lacks permission to change the group, only its own user can connect.
-            _ = Chown(path, uint.MaxValue, (uint)group);
+            _ = Libc.chown(path, uint.MaxValue, (uint)group);
         }
     }
-
-    [LibraryImport("libc", EntryPoint = "chown", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Chown(string path, uint owner, uint group);
 }

@@ -1,10 +1,10 @@
-using System.Runtime.InteropServices;
+using Ha.Resources.Linux;
 
 namespace Ha.Node.Hosting;
 
 /// <summary>Returns freed native memory to the operating system with malloc_trim. The JIT compiler, TLS and database
 /// libraries allocate mostly during startup, and glibc would otherwise retain about 10 MB of that.</summary>
-internal static partial class FreedMemory
+internal static class FreedMemory
 {
     private static readonly TimeSpan s_afterStart = TimeSpan.FromSeconds(45);
     private static readonly TimeSpan s_interval = TimeSpan.FromMinutes(10);
@@ -16,14 +16,11 @@ internal static partial class FreedMemory
     {
         try
         {
-            _ = TrimHeap(0);
+            _ = Libc.malloc_trim(0);
         }
         catch (EntryPointNotFoundException)
         {
             // malloc_trim exists only in glibc.
         }
     }
-
-    [LibraryImport("libc", EntryPoint = "malloc_trim")]
-    private static partial int TrimHeap(nuint left);
 }

@@ -135,7 +135,7 @@ public sealed class OperationJournal(string folder, ResourceGroups? groups = nul
 
     private unsafe void Await(Leftover leftover, CancellationToken cancel)
     {
-        var descriptor = (int)NativeProcess.SystemCall(NativeProcess.PidfdOpenCall, leftover.Pid, 0);
+        var descriptor = (int)Libc.syscall(NativeProcess.PidfdOpenCall, leftover.Pid, 0);
         try
         {
             var entry = stackalloc NativeProcess.PollEntry[1];
@@ -144,12 +144,12 @@ public sealed class OperationJournal(string folder, ResourceGroups? groups = nul
             {
                 if (Now >= leftover.UntilAt)
                 {
-                    _ = NativeProcess.SendSignal(-leftover.Pid, NativeProcess.Kill);
+                    _ = Libc.kill(-leftover.Pid, NativeProcess.Kill);
                     groups?.Kill(leftover.Pid);
                 }
 
                 *entry = new NativeProcess.PollEntry { Descriptor = descriptor, Events = NativeProcess.PollIn };
-                if (NativeProcess.Poll(entry, 1, (int)Math.Clamp(leftover.UntilAt - Now, 10, PollSliceMs)) > 0)
+                if (Libc.poll(entry, 1, (int)Math.Clamp(leftover.UntilAt - Now, 10, PollSliceMs)) > 0)
                 {
                     break;
                 }
@@ -159,7 +159,7 @@ public sealed class OperationJournal(string folder, ResourceGroups? groups = nul
         {
             if (descriptor >= 0)
             {
-                _ = NativeProcess.Close(descriptor);
+                _ = Libc.close(descriptor);
             }
         }
 

@@ -1,4 +1,4 @@
-using System.Runtime.InteropServices;
+using Ha.Resources.Linux;
 
 namespace Ha.Resources.Database;
 
@@ -8,7 +8,7 @@ namespace Ha.Resources.Database;
 /// <param name="Number">The inode number.</param>
 /// <param name="Owner">The owner's user ID.</param>
 /// <param name="Mode">The file type and permission bits.</param>
-internal sealed partial record FileStatus(ulong Device, ulong Number, uint Owner, int Mode)
+internal sealed record FileStatus(ulong Device, ulong Number, uint Owner, int Mode)
 {
     private const int CurrentFolder = -100;
     private const int DoNotFollow = 0x100;
@@ -28,7 +28,7 @@ internal sealed partial record FileStatus(ulong Device, ulong Number, uint Owner
         {
             // struct statx is 256 bytes and has the same layout on every architecture.
             var answer = stackalloc uint[64];
-            return StatusOf(CurrentFolder, path, follow ? 0 : DoNotFollow, BasicMask, answer) != 0 ? null
+            return Libc.statx(CurrentFolder, path, follow ? 0 : DoNotFollow, BasicMask, answer) != 0 ? null
                 : new FileStatus(
                     ((ulong)answer[34] << 32) | answer[35], *(ulong*)(answer + 8), answer[5],
                     (int)(answer[7] & 0xffff));
@@ -64,7 +64,4 @@ internal sealed partial record FileStatus(ulong Device, ulong Number, uint Owner
 
     private static bool IsRoots(string folder) =>
         Of(folder, follow: false) is { Owner: 0, Mode: var mode } && (mode & WritableByOthers) == 0;
-
-    [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
-    private static unsafe partial int StatusOf(int folder, string path, int flags, uint mask, uint* answer);
 }

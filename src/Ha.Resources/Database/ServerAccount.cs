@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using Ha.Resources.Agents;
+using Ha.Resources.Linux;
 using Ha.Resources.Linux.Processes;
 
 namespace Ha.Resources.Database;
@@ -10,7 +11,7 @@ namespace Ha.Resources.Database;
 /// including symlinks, so files there are accessed and programs are run with its privileges, never as root.</summary>
 /// <param name="GroupId">The ID of its primary group.</param>
 /// <param name="Home">Its home directory.</param>
-internal sealed partial record ServerAccount(string Name, uint UserId, uint GroupId, string Home)
+internal sealed record ServerAccount(string Name, uint UserId, uint GroupId, string Home)
 {
     private const uint Unchanged = uint.MaxValue;
     private const int MostGroups = 1024;
@@ -44,7 +45,7 @@ internal sealed partial record ServerAccount(string Name, uint UserId, uint Grou
     /// permanently.</summary>
     public T Files<T>(Func<T> act)
     {
-        if (EffectiveUser() != 0)
+        if (Libc.geteuid() != 0)
         {
             return act();
         }
@@ -58,7 +59,7 @@ internal sealed partial record ServerAccount(string Name, uint UserId, uint Grou
         finally
         {
             // Restore the root user ID first, because restoring the groups requires it.
-            _ = Call(s_calls.SetUserIds, Unchanged, 0, Unchanged);
+            _ = Libc.syscall(s_calls.SetUserIds, Unchanged, 0, Unchanged);
             Become(groups, 0, 0);
         }
     }
@@ -97,7 +98,7 @@ internal sealed partial record ServerAccount(string Name, uint UserId, uint Grou
         }
 
         string[] words = ["/bin/sh", "-c", Script, "sh", path, .. arguments];
-        return EffectiveUser() == UserId
+        return Libc.geteuid() == UserId
             ? ChildProcess.Run(words[0], words, own, lines.ToString(), timeout, cancel)
             : ChildProcess.Run(
                 "/usr/bin/setpriv",
@@ -118,14 +119,14 @@ internal sealed partial record ServerAccount(string Name, uint UserId, uint Grou
         {
             // Checked here rather than in an exception filter, because a filter would run while the thread still has
             // the account's privileges.
-            if (EffectiveUser() != 0 || !FileStatus.IsRootsAlone(Path.GetDirectoryName(path)!))
+            if (Libc.geteuid() != 0 || !FileStatus.IsRootsAlone(Path.GetDirectoryName(path)!))
             {
                 throw new IOException(
                     $"{path} does not exist, and {Name} may not make it: install -d -o {Name} -m 700 {path}");
             }
 
             Directory.CreateDirectory(path, mode);
-            if (ChangeOwner(path, UserId, GroupId) != 0)
+            if (Libc.lchown(path, UserId, GroupId) != 0)
             {
                 throw new IOException($"{path} cannot be given to {Name}: error {Marshal.GetLastPInvokeError()}");
             }
@@ -142,9 +143,9 @@ internal sealed partial record ServerAccount(string Name, uint UserId, uint Grou
         {
             fixed (uint* start = groups)
             {
-                if (Call(s_calls.SetGroups, groups.Length, (nint)start, 0) != 0
-                    || Call(s_calls.SetGroupIds, Unchanged, group, Unchanged) != 0
-                    || Call(s_calls.SetUserIds, Unchanged, user, Unchanged) != 0)
+                if (Libc.syscall(s_calls.SetGroups, groups.Length, (nint)start, 0) != 0
+                    || Libc.syscall(s_calls.SetGroupIds, Unchanged, group, Unchanged) != 0
+                    || Libc.syscall(s_calls.SetUserIds, Unchanged, user, Unchanged) != 0)
                 {
                     throw new IOException($"this thread cannot act as account {user}: error {Marshal.GetLastPInvokeError()}");
                 }
@@ -157,21 +158,8 @@ internal sealed partial record ServerAccount(string Name, uint UserId, uint Grou
         unsafe
         {
             var groups = stackalloc uint[MostGroups];
-            var count = GroupsOf(MostGroups, groups);
+            var count = Libc.getgroups(MostGroups, groups);
             return new ReadOnlySpan<uint>(groups, Math.Max(count, 0)).ToArray();
         }
     }
-
-    [LibraryImport("libc", EntryPoint = "geteuid")]
-    private static partial uint EffectiveUser();
-
-    [LibraryImport("libc", EntryPoint = "getgroups")]
-    private static unsafe partial int GroupsOf(int count, uint* groups);
-
-    [LibraryImport("libc", EntryPoint = "syscall", SetLastError = true)]
-    private static partial long Call(long number, long first, long second, long third);
-
-    // lchown changes a symlink itself rather than its target.
-    [LibraryImport("libc", EntryPoint = "lchown", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
-    private static partial int ChangeOwner(string path, uint user, uint group);
 }

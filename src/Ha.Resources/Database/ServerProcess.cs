@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ha.Resources.Linux;
 using Ha.Resources.Linux.Processes;
 
 namespace Ha.Resources.Database;
@@ -37,7 +38,7 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
             {
                 // A pidfd becomes readable when the process exits, even before the process is reaped.
                 var entry = new NativeProcess.PollEntry { Descriptor = _descriptor, Events = NativeProcess.PollIn };
-                if (NativeProcess.Poll(&entry, 1, 0) == 0)
+                if (Libc.poll(&entry, 1, 0) == 0)
                 {
                     return true;
                 }
@@ -64,7 +65,7 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
             return false;
         }
 
-        _descriptor = (int)NativeProcess.SystemCall(NativeProcess.PidfdOpenCall, id, 0);
+        _descriptor = (int)Libc.syscall(NativeProcess.PidfdOpenCall, id, 0);
         Id = _descriptor >= 0 ? id : 0;
         return IsAlive();
     }
@@ -76,7 +77,7 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
     public static void TellEnd(int id, Action ended, CancellationToken cancel) => _ = Task.Factory.StartNew(
         () =>
         {
-            var descriptor = (int)NativeProcess.SystemCall(NativeProcess.PidfdOpenCall, id, 0);
+            var descriptor = (int)Libc.syscall(NativeProcess.PidfdOpenCall, id, 0);
             if (descriptor < 0)
             {
                 ended();
@@ -88,7 +89,7 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
                 unsafe
                 {
                     var entry = new NativeProcess.PollEntry { Descriptor = descriptor, Events = NativeProcess.PollIn };
-                    if (NativeProcess.Poll(&entry, 1, WatchMs) > 0)
+                    if (Libc.poll(&entry, 1, WatchMs) > 0)
                     {
                         ended();
                         break;
@@ -96,7 +97,7 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
                 }
             }
 
-            _ = NativeProcess.Close(descriptor);
+            _ = Libc.close(descriptor);
         },
         CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
@@ -105,7 +106,7 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
     {
         if (IsAlive())
         {
-            _ = NativeProcess.SendSignal(Id, signal);
+            _ = Libc.kill(Id, signal);
         }
     }
 
@@ -196,7 +197,7 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
     {
         foreach (var id in All().Where(id => id != Id && TitleOf(id).Contains(word, StringComparison.Ordinal)))
         {
-            _ = NativeProcess.SendSignal(id, signal);
+            _ = Libc.kill(id, signal);
         }
     }
 
@@ -213,7 +214,7 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
 
         foreach (var id in children.Where(id => TitleOf(id).Contains("startup", StringComparison.Ordinal)))
         {
-            _ = NativeProcess.SendSignal(id, hangUp);
+            _ = Libc.kill(id, hangUp);
         }
     }
 
@@ -228,7 +229,7 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
     public void KillOrphans() => All()
         .Where(id => TitleOf(id).StartsWith("postgres: ", StringComparison.Ordinal) && !IsServer(ParentOf(id)))
         .ToList()
-        .ForEach(id => _ = NativeProcess.SendSignal(id, NativeProcess.Kill));
+        .ForEach(id => _ = Libc.kill(id, NativeProcess.Kill));
 
     /// <summary>Kills all processes of the server and waits until they are gone.</summary>
     /// <returns>False if a process is still stuck in the kernel at the time limit.</returns>
@@ -243,7 +244,7 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
                 return true;
             }
 
-            left.ForEach(id => _ = NativeProcess.SendSignal(id, NativeProcess.Kill));
+            left.ForEach(id => _ = Libc.kill(id, NativeProcess.Kill));
             if (time.GetElapsedTime(began) > limit)
             {
                 return false;
@@ -284,7 +285,7 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
     {
         if (_descriptor >= 0)
         {
-            _ = NativeProcess.Close(_descriptor);
+            _ = Libc.close(_descriptor);
             _descriptor = -1;
             Id = 0;
         }

@@ -17,7 +17,7 @@ internal static unsafe class KernelFile
     /// <summary>Returns the file's contents, or empty if it does not exist or cannot be read.</summary>
     public static string Read(string path)
     {
-        var descriptor = NativeProcess.Open(path, NativeProcess.CloseOnExec);
+        var descriptor = Libc.open(path, NativeProcess.CloseOnExec);
         if (descriptor < 0)
         {
             return "";
@@ -26,12 +26,12 @@ internal static unsafe class KernelFile
         var piece = stackalloc byte[PieceBytes];
         var all = new ArrayBufferWriter<byte>();
         nint count;
-        while ((count = NativeProcess.Read(descriptor, piece, PieceBytes)) > 0)
+        while ((count = Libc.read(descriptor, piece, PieceBytes)) > 0)
         {
             all.Write(new ReadOnlySpan<byte>(piece, (int)count));
         }
 
-        _ = NativeProcess.Close(descriptor);
+        _ = Libc.close(descriptor);
         return count < 0 ? "" : Encoding.UTF8.GetString(all.WrittenSpan);
     }
 
@@ -45,7 +45,7 @@ internal static unsafe class KernelFile
 
     private static bool TryWrite(string path, string text, int flags)
     {
-        var descriptor = NativeProcess.Open(
+        var descriptor = Libc.open(
             path, flags | NativeProcess.CloseOnExec, (int)(UnixFileMode.UserRead | UnixFileMode.UserWrite));
         if (descriptor < 0)
         {
@@ -55,8 +55,8 @@ internal static unsafe class KernelFile
         var bytes = Encoding.UTF8.GetBytes(text);
         fixed (byte* start = bytes)
         {
-            var count = NativeProcess.Write(descriptor, start, (nuint)bytes.Length);
-            _ = NativeProcess.Close(descriptor);
+            var count = Libc.write(descriptor, start, (nuint)bytes.Length);
+            _ = Libc.close(descriptor);
             return count == bytes.Length;
         }
     }

@@ -1,11 +1,12 @@
 using System.Runtime.InteropServices;
+using Ha.Resources.Linux;
 using Microsoft.Win32.SafeHandles;
 
 namespace Ha.Resources.Watchdog;
 
 /// <summary>The kernel's watchdog device, which once opened resets the host unless it is fed in time. Source: the
 /// kernel's watchdog API (writing any byte feeds it, and writing "V" before closing disarms it).</summary>
-public sealed partial class WatchdogDevice : IWatchdog
+public sealed class WatchdogDevice : IWatchdog
 {
     private const uint SetTimeout = 0xC0045706;
     private const byte Alive = (byte)'.';
@@ -29,7 +30,7 @@ public sealed partial class WatchdogDevice : IWatchdog
     {
         var file = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
         var seconds = (int)Math.Max(1, Math.Ceiling(timeout.TotalSeconds));
-        if (Control(file, SetTimeout, ref seconds) != 0)
+        if (Libc.ioctl(file, SetTimeout, ref seconds) != 0)
         {
             var error = Marshal.GetLastPInvokeError();
             file.Dispose();
@@ -47,7 +48,4 @@ public sealed partial class WatchdogDevice : IWatchdog
 
     /// <inheritdoc/>
     public void Dispose() => _file.Dispose();
-
-    [LibraryImport("libc", EntryPoint = "ioctl", SetLastError = true)]
-    private static partial int Control(SafeFileHandle file, nuint request, ref int value);
 }

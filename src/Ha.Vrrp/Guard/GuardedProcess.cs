@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ha.Resources.Linux;
 using Ha.Vrrp.Config;
 using Ha.Vrrp.Network;
 
@@ -155,7 +156,7 @@ public sealed class GuardedProcess : IDisposable
         var time = new LinkNative.Time { Seconds = rest / LinkClock.Second, Nanoseconds = rest % LinkClock.Second };
         fixed (LinkNative.PollEntry* first = entries)
         {
-            _ = LinkNative.Poll(first, (ulong)entries.Length, &time, null);
+            _ = Libc.ppoll(first, (ulong)entries.Length, &time, null);
         }
 
         _asked.Clear();

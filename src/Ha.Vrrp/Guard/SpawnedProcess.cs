@@ -1,4 +1,5 @@
 using System.Collections;
+using Ha.Resources.Linux;
 using Ha.Resources.Linux.Processes;
 
 namespace Ha.Vrrp.Guard;
@@ -27,13 +28,13 @@ internal sealed unsafe class SpawnedProcess : IDisposable
     {
         var attributes = stackalloc byte[NativeProcess.OpaqueBytes];
         var signals = stackalloc byte[NativeProcess.OpaqueBytes];
-        _ = NativeProcess.AttributesInit(attributes);
-        _ = NativeProcess.AttributesFlags(
+        _ = Libc.posix_spawnattr_init(attributes);
+        _ = Libc.posix_spawnattr_setflags(
             attributes, NativeProcess.SpawnSetDefaultSignals | NativeProcess.SpawnSetSignalMask);
-        _ = NativeProcess.SignalsFill(signals);
-        _ = NativeProcess.AttributesDefaults(attributes, signals);
-        _ = NativeProcess.SignalsEmpty(signals);
-        _ = NativeProcess.AttributesMask(attributes, signals);
+        _ = Libc.sigfillset(signals);
+        _ = Libc.posix_spawnattr_setsigdefault(attributes, signals);
+        _ = Libc.sigemptyset(signals);
+        _ = Libc.posix_spawnattr_setsigmask(attributes, signals);
         using var path = new NativeStrings([program]);
         using var words = new NativeStrings([program, .. arguments]);
         using var environment = new NativeStrings(
@@ -42,8 +43,8 @@ internal sealed unsafe class SpawnedProcess : IDisposable
                 .Select(pair => $"{pair.Key}={pair.Value}")
                 .Concat(settings.Select(pair => $"{pair.Key}={pair.Value}")));
         int child;
-        var error = NativeProcess.Spawn(&child, path.Vector[0], null, attributes, words.Vector, environment.Vector);
-        _ = NativeProcess.AttributesDestroy(attributes);
+        var error = Libc.posix_spawn(&child, path.Vector[0], null, attributes, words.Vector, environment.Vector);
+        _ = Libc.posix_spawnattr_destroy(attributes);
         return error == 0 ? new SpawnedProcess(child) : null;
     }
 
@@ -54,9 +55,9 @@ internal sealed unsafe class SpawnedProcess : IDisposable
         while (descriptor >= 0)
         {
             var entry = new NativeProcess.PollEntry { Descriptor = descriptor, Events = NativeProcess.PollIn };
-            if (NativeProcess.Poll(&entry, 1, -1) > 0)
+            if (Libc.poll(&entry, 1, -1) > 0)
             {
-                _ = NativeProcess.Close(descriptor);
+                _ = Libc.close(descriptor);
                 return;
             }
         }
@@ -68,7 +69,7 @@ internal sealed unsafe class SpawnedProcess : IDisposable
         if (!_isTerminated)
         {
             _isTerminated = true;
-            _ = NativeProcess.SendSignal(_process, NativeProcess.Terminate);
+            _ = Libc.kill(_process, NativeProcess.Terminate);
         }
     }
 
@@ -78,7 +79,7 @@ internal sealed unsafe class SpawnedProcess : IDisposable
     public bool TryEnd(out int exitCode, out int signal)
     {
         var end = default(NativeProcess.ChildEnd);
-        var result = NativeProcess.Wait(
+        var result = Libc.waitid(
             NativeProcess.ProcessByDescriptor, (uint)Descriptor, &end,
             NativeProcess.WaitExited | NativeProcess.WaitNoHang | NativeProcess.WaitOnlyLook);
         var isOwn = end.Code == ExitedByItself;
@@ -91,11 +92,11 @@ internal sealed unsafe class SpawnedProcess : IDisposable
     public void Dispose() => new Thread(() =>
     {
         var end = default(NativeProcess.ChildEnd);
-        _ = NativeProcess.Wait(
+        _ = Libc.waitid(
             NativeProcess.ProcessByDescriptor, (uint)Descriptor, &end, NativeProcess.WaitExited);
-        _ = NativeProcess.Close(Descriptor);
+        _ = Libc.close(Descriptor);
     }) { IsBackground = true, Name = "reaper" }.Start();
 
     private static int Watch(int process) =>
-        (int)NativeProcess.SystemCall(NativeProcess.PidfdOpenCall, process, 0);
+        (int)Libc.syscall(NativeProcess.PidfdOpenCall, process, 0);
 }

@@ -1,3 +1,5 @@
+using Ha.Resources.Linux;
+
 namespace Ha.Vrrp.Network;
 
 /// <summary>The clock of the real-time path: CLOCK_BOOTTIME in nanoseconds. It is monotonic and includes time spent in
@@ -16,7 +18,7 @@ internal static unsafe class LinkClock
     private static long Read(int clock)
     {
         LinkNative.Time time;
-        _ = LinkNative.GetClock(clock, &time);
+        _ = Libc.clock_gettime(clock, &time);
         return (time.Seconds * Second) + time.Nanoseconds;
     }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ha.Resources.Linux;
 
 namespace Ha.Vrrp.Network;
 
@@ -15,7 +16,7 @@ public sealed record LinkDevice(string Name, int Index, byte[] Hardware, bool Is
     /// <returns>Null if it does not exist or has no six-byte MAC address.</returns>
     public static LinkDevice? Find(string name)
     {
-        var index = (int)LinkNative.IndexOf(name);
+        var index = (int)Libc.if_nametoindex(name);
         if (index == 0)
         {
             return null;
@@ -49,7 +50,4 @@ public sealed record LinkDevice(string Name, int Index, byte[] Hardware, bool Is
             return false;
         }
     }
-
-    /// <summary>Returns true if the flags include both IFF_UP and IFF_RUNNING.</summary>
-    public static bool IsRunning(uint flags) => (flags & RunningFlags) == RunningFlags;
 }

@@ -2,9 +2,9 @@ using System.Runtime.InteropServices;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>The system calls of the real-time path. None of them allocates. Sources: packet(7), raw(7), sched(7) and
+/// <summary>Constants and structs for the system calls of the real-time path. Sources: packet(7), raw(7), sched(7) and
 /// the kernel headers for the target architecture.</summary>
-internal static unsafe partial class LinkNative
+internal static unsafe class LinkNative
 {
     public const int FamilyIpv4 = 2;
     public const int FamilyIpv6 = 10;
@@ -106,51 +106,4 @@ internal static unsafe partial class LinkNative
         public ushort Length;
         public FilterStep* Steps;
     }
-
-    [LibraryImport("libc", EntryPoint = "socket", SetLastError = true)]
-    public static partial int Open(int family, int type, int protocol);
-
-    [LibraryImport("libc", EntryPoint = "close")]
-    public static partial int Close(int descriptor);
-
-    [LibraryImport("libc", EntryPoint = "bind", SetLastError = true)]
-    public static partial int Bind(int descriptor, void* address, uint length);
-
-    [LibraryImport("libc", EntryPoint = "setsockopt", SetLastError = true)]
-    public static partial int SetOption(int descriptor, int level, int name, void* value, uint length);
-
-    [LibraryImport("libc", EntryPoint = "sendto", SetLastError = true)]
-    public static partial nint SendTo(
-        int descriptor, byte* data, nuint length, int flags, void* address, uint addressLength);
-
-    [LibraryImport("libc", EntryPoint = "recvmsg", SetLastError = true)]
-    public static partial nint Receive(int descriptor, Message* message, int flags);
-
-    [LibraryImport("libc", EntryPoint = "recv", SetLastError = true)]
-    public static partial nint Receive(int descriptor, byte* buffer, nuint length, int flags);
-
-    [LibraryImport("libc", EntryPoint = "ppoll", SetLastError = true)]
-    public static partial int Poll(PollEntry* entries, ulong count, Time* timeout, void* signals);
-
-    [LibraryImport("libc", EntryPoint = "eventfd", SetLastError = true)]
-    public static partial int EventDescriptor(uint value, int flags);
-
-    [LibraryImport("libc", EntryPoint = "read", SetLastError = true)]
-    public static partial nint Read(int descriptor, void* buffer, nuint length);
-
-    [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
-    public static partial nint Write(int descriptor, void* buffer, nuint length);
-
-    [LibraryImport("libc", EntryPoint = "clock_gettime")]
-    [SuppressGCTransition]
-    public static partial int GetClock(int clock, Time* time);
-
-    [LibraryImport("libc", EntryPoint = "sched_setscheduler", SetLastError = true)]
-    public static partial int SetScheduler(int thread, int policy, int* priority);
-
-    [LibraryImport("libc", EntryPoint = "mlockall", SetLastError = true)]
-    public static partial int LockMemory(int flags);
-
-    [LibraryImport("libc", EntryPoint = "if_nametoindex", StringMarshalling = StringMarshalling.Utf8)]
-    public static partial uint IndexOf(string device);
 }

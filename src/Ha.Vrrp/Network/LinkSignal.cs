@@ -1,23 +1,25 @@
+using Ha.Resources.Linux;
+
 namespace Ha.Vrrp.Network;
 
 /// <summary>An eventfd that wakes a thread from poll. Source: eventfd(2).</summary>
 internal sealed unsafe class LinkSignal : IDisposable
 {
     /// <summary>The descriptor that the waiting thread polls.</summary>
-    public int Descriptor { get; } = LinkNative.EventDescriptor(0, LinkNative.CloseOnExec | LinkNative.NonBlocking);
+    public int Descriptor { get; } = Libc.eventfd(0, LinkNative.CloseOnExec | LinkNative.NonBlocking);
 
     /// <summary>Wakes the waiting thread.</summary>
     public void Raise()
     {
         var one = 1UL;
-        _ = LinkNative.Write(Descriptor, &one, sizeof(ulong));
+        _ = Libc.write(Descriptor, &one, sizeof(ulong));
     }
 
     /// <summary>Resets the signal.</summary>
     public void Clear()
     {
         ulong count;
-        _ = LinkNative.Read(Descriptor, &count, sizeof(ulong));
+        _ = Libc.read(Descriptor, &count, sizeof(ulong));
     }
 
     /// <summary>Waits until the signal is raised, and resets it.</summary>
@@ -28,7 +30,7 @@ internal sealed unsafe class LinkSignal : IDisposable
         var entry = new LinkNative.PollEntry { Descriptor = Descriptor, Events = LinkNative.PollIn };
         var rest = Math.Max(0, nanoseconds);
         var time = new LinkNative.Time { Seconds = rest / LinkClock.Second, Nanoseconds = rest % LinkClock.Second };
-        if (LinkNative.Poll(&entry, 1, &time, null) <= 0)
+        if (Libc.ppoll(&entry, 1, &time, null) <= 0)
         {
             return false;
         }
@@ -44,8 +46,8 @@ internal sealed unsafe class LinkSignal : IDisposable
         var entry = new LinkNative.PollEntry { Descriptor = descriptor, Events = LinkNative.PollIn };
         var rest = limit.Ticks * 100;
         var time = new LinkNative.Time { Seconds = rest / LinkClock.Second, Nanoseconds = rest % LinkClock.Second };
-        return LinkNative.Poll(&entry, 1, &time, null) > 0;
+        return Libc.ppoll(&entry, 1, &time, null) > 0;
     }
 
-    public void Dispose() => _ = LinkNative.Close(Descriptor);
+    public void Dispose() => _ = Libc.close(Descriptor);
 }

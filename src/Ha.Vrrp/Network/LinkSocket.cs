@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
+using Ha.Resources.Linux;
 
 namespace Ha.Vrrp.Network;
 
@@ -31,7 +32,7 @@ internal sealed unsafe class LinkSocket : IDisposable
     {
         _device = device;
         Descriptor = Check(
-            LinkNative.Open(LinkNative.FamilyPacket, LinkNative.Raw | LinkNative.CloseOnExec | LinkNative.NonBlocking,
+            Libc.socket(LinkNative.FamilyPacket, LinkNative.Raw | LinkNative.CloseOnExec | LinkNative.NonBlocking,
                 0),
             "open a packet socket");
         Set(LinkNative.LevelSocket, LinkNative.TimestampNanoseconds, 1);
@@ -74,7 +75,7 @@ internal sealed unsafe class LinkSocket : IDisposable
     {
         _message->Control = _control;
         _message->ControlLength = ControlBytes;
-        var count = LinkNative.Receive(Descriptor, _message, 0);
+        var count = Libc.recvmsg(Descriptor, _message, 0);
         if (count < 0)
         {
             return false;
@@ -94,7 +95,7 @@ internal sealed unsafe class LinkSocket : IDisposable
         _address->HardwareLength = 6;
         fixed (byte* start = frame)
         {
-            return LinkNative.SendTo(
+            return Libc.sendto(
                 Descriptor, start, (nuint)frame.Length, 0, _address, (uint)sizeof(LinkNative.PacketAddress)) < 0
                     ? Marshal.GetLastPInvokeError()
                     : 0;
@@ -112,14 +113,14 @@ internal sealed unsafe class LinkSocket : IDisposable
             Device = device,
         };
         _ = Check(
-            LinkNative.Bind(Descriptor, &address, (uint)sizeof(LinkNative.PacketAddress)), "listen on the interface");
+            Libc.bind(Descriptor, &address, (uint)sizeof(LinkNative.PacketAddress)), "listen on the interface");
     }
 
     public void Dispose()
     {
-        _ = LinkNative.Close(Descriptor);
-        _ = LinkNative.Close(_joined4);
-        _ = LinkNative.Close(_joined6);
+        _ = Libc.close(Descriptor);
+        _ = Libc.close(_joined4);
+        _ = Libc.close(_joined6);
         NativeMemory.Free(_message->Pieces);
         NativeMemory.Free(_room);
         NativeMemory.Free(_control);
@@ -134,7 +135,7 @@ internal sealed unsafe class LinkSocket : IDisposable
         {
             var program = new LinkNative.FilterProgram { Length = (ushort)steps.Length, Steps = first };
             _ = Check(
-                LinkNative.SetOption(
+                Libc.setsockopt(
                     descriptor, LinkNative.LevelSocket, LinkNative.AttachFilter, &program,
                     (uint)sizeof(LinkNative.FilterProgram)),
                 "filter packets");
@@ -151,14 +152,14 @@ internal sealed unsafe class LinkSocket : IDisposable
     private static int Join4(int device)
     {
         // struct ip_mreqn: group address, local address, interface index.
-        var socket = LinkNative.Open(LinkNative.FamilyIpv4, LinkNative.Datagram | LinkNative.CloseOnExec, 0);
+        var socket = Libc.socket(LinkNative.FamilyIpv4, LinkNative.Datagram | LinkNative.CloseOnExec, 0);
         Span<byte> request = stackalloc byte[12];
         request.Clear();
         ((ReadOnlySpan<byte>)[224, 0, 0, 18]).CopyTo(request);
         BinaryPrimitives.WriteInt32LittleEndian(request[8..], device);
         fixed (byte* start = request)
         {
-            _ = LinkNative.SetOption(socket, LinkNative.LevelIp, LinkNative.IpAddMembership, start, 12);
+            _ = Libc.setsockopt(socket, LinkNative.LevelIp, LinkNative.IpAddMembership, start, 12);
         }
 
         return socket;
@@ -166,7 +167,7 @@ internal sealed unsafe class LinkSocket : IDisposable
 
     private static int Join6(int device)
     {
-        var socket = LinkNative.Open(LinkNative.FamilyIpv6, LinkNative.Datagram | LinkNative.CloseOnExec, 0);
+        var socket = Libc.socket(LinkNative.FamilyIpv6, LinkNative.Datagram | LinkNative.CloseOnExec, 0);
         if (socket < 0)
         {
             return socket;
@@ -180,7 +181,7 @@ internal sealed unsafe class LinkSocket : IDisposable
         BinaryPrimitives.WriteInt32LittleEndian(request[16..], device);
         fixed (byte* start = request)
         {
-            _ = LinkNative.SetOption(socket, LinkNative.LevelIpv6, LinkNative.Ipv6AddMembership, start, 20);
+            _ = Libc.setsockopt(socket, LinkNative.LevelIpv6, LinkNative.Ipv6AddMembership, start, 20);
         }
 
         return socket;
@@ -215,5 +216,5 @@ internal sealed unsafe class LinkSocket : IDisposable
     }
 
     private void Set(int level, int name, int value) =>
-        _ = LinkNative.SetOption(Descriptor, level, name, &value, sizeof(int));
+        _ = Libc.setsockopt(Descriptor, level, name, &value, sizeof(int));
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Ha.Resources.Linux;
 
 namespace Ha.Vrrp.Network;
 
@@ -24,7 +25,7 @@ internal sealed unsafe class PeerSocket : IDisposable
     {
         var isV6 = source.AddressFamily == AddressFamily.InterNetworkV6;
         _descriptor = LinkSocket.Check(
-            LinkNative.Open(
+            Libc.socket(
                 isV6 ? LinkNative.FamilyIpv6 : LinkNative.FamilyIpv4,
                 LinkNative.Raw | LinkNative.CloseOnExec | LinkNative.NonBlocking, 112),
             "open a raw socket");
@@ -44,7 +45,7 @@ internal sealed unsafe class PeerSocket : IDisposable
         fixed (byte* start = own)
         {
             _ = LinkSocket.Check(
-                LinkNative.Bind(_descriptor, start, LengthOf(source)), $"speak as {source}: is it an address of this host");
+                Libc.bind(_descriptor, start, LengthOf(source)), $"speak as {source}: is it an address of this host");
         }
 
         _peers = [.. peers.Select(peer => Encode(peer, device))];
@@ -60,13 +61,13 @@ internal sealed unsafe class PeerSocket : IDisposable
         fixed (byte* start = advert)
         fixed (byte* to = _peers[peer])
         {
-            return LinkNative.SendTo(_descriptor, start, (nuint)advert.Length, 0, to, PeerLength) < 0
+            return Libc.sendto(_descriptor, start, (nuint)advert.Length, 0, to, PeerLength) < 0
                 ? Marshal.GetLastPInvokeError()
                 : 0;
         }
     }
 
-    public void Dispose() => _ = LinkNative.Close(_descriptor);
+    public void Dispose() => _ = Libc.close(_descriptor);
 
     private static uint LengthOf(IPAddress address) =>
         address.AddressFamily == AddressFamily.InterNetworkV6 ? 28u : 16u;
@@ -87,5 +88,5 @@ internal sealed unsafe class PeerSocket : IDisposable
     }
 
     private void Set(int level, int name, int value) =>
-        _ = LinkNative.SetOption(_descriptor, level, name, &value, sizeof(int));
+        _ = Libc.setsockopt(_descriptor, level, name, &value, sizeof(int));
 }

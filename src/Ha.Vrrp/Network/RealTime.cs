@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Ha.Resources.Linux;
 using Ha.Resources.Linux.Processes;
 
 namespace Ha.Vrrp.Network;
@@ -32,7 +33,7 @@ public static unsafe class RealTime
     /// policy.</summary>
     /// <returns>False if this is not permitted.</returns>
     public static bool EnterAlone(int priority) =>
-        LinkNative.SetScheduler(0, LinkNative.SchedulingFifo | LinkNative.ResetOnFork, &priority) == 0;
+        Libc.sched_setscheduler(0, LinkNative.SchedulingFifo | LinkNative.ResetOnFork, &priority) == 0;
 
     /// <summary>Does the same as <see cref="EnterAlone"/>, but explains a failure.</summary>
     /// <returns>An error message, or empty on success.</returns>
@@ -45,7 +46,7 @@ public static unsafe class RealTime
     public static void Leave()
     {
         var none = 0;
-        _ = LinkNative.SetScheduler(0, LinkNative.SchedulingOther, &none);
+        _ = Libc.sched_setscheduler(0, LinkNative.SchedulingOther, &none);
     }
 
     /// <summary>Gives all threads of this process, and those that they start later, the nice value -20, because the
@@ -59,7 +60,7 @@ public static unsafe class RealTime
         foreach (var path in Directory.EnumerateDirectories("/proc/self/task"))
         {
             var thread = uint.Parse(Path.GetFileName(path), NumberStyles.None, CultureInfo.InvariantCulture);
-            isDone &= NativeProcess.SetNice(NativeProcess.OneProcess, thread, HighestNice) == 0;
+            isDone &= Libc.setpriority(NativeProcess.OneProcess, thread, HighestNice) == 0;
         }
 
         return isDone;
@@ -67,7 +68,7 @@ public static unsafe class RealTime
 
     /// <summary>Locks each page in memory once it is touched.</summary>
     /// <returns>An error message, or empty on success.</returns>
-    public static string LockMemory() => LinkNative.LockMemory(LinkNative.LockOnFault) == 0
+    public static string LockMemory() => Libc.mlockall(LinkNative.LockOnFault) == 0
         ? ""
         : $"memory is not locked: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}; it needs CAP_IPC_LOCK";
 
@@ -75,7 +76,7 @@ public static unsafe class RealTime
     /// types are selected by namespace.</summary>
     public static void Prepare()
     {
-        Marshal.PrelinkAll(typeof(LinkNative));
+        Marshal.PrelinkAll(typeof(Libc));
         foreach (var type in typeof(RealTime).Assembly.GetTypes()
             .Where(type => type.Namespace?.StartsWith("Ha.Vrrp", StringComparison.Ordinal) == true
                 || type.Namespace == "Ha.Resources.Vip"))

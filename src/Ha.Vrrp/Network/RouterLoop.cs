@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Ha.Resources.Agents.Vip;
+using Ha.Resources.Linux;
 using Ha.Resources.Linux.Rtnetlink;
 using Ha.Vrrp.Config;
 using Ha.Vrrp.Guard;
@@ -190,7 +191,7 @@ internal sealed unsafe class RouterLoop : IDisposable
         var time = new LinkNative.Time { Seconds = rest / LinkClock.Second, Nanoseconds = rest % LinkClock.Second };
         fixed (LinkNative.PollEntry* entries = _polled)
         {
-            _ = LinkNative.Poll(entries, (ulong)_polled.Length, &time, null);
+            _ = Libc.ppoll(entries, (ulong)_polled.Length, &time, null);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ha.Resources.Linux;
 using Ha.Resources.Linux.Rtnetlink;
 using Ha.Vrrp.Protocol;
 
@@ -56,7 +57,7 @@ internal static class VirtualDevice
     /// <summary>Deletes the device if it exists.</summary>
     public static void Remove(NetlinkSocket netlink, string name)
     {
-        if ((int)LinkNative.IndexOf(name) is not 0 and var index)
+        if ((int)Libc.if_nametoindex(name) is not 0 and var index)
         {
             Span<byte> message = stackalloc byte[LinkMessageCodec.MaxBytes];
             _ = netlink.Ask(message[..LinkMessageCodec.EncodeDelete(index, message)]);

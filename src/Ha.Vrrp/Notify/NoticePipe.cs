@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using Ha.Resources.Linux;
 using Ha.Resources.Linux.Processes;
 
 namespace Ha.Vrrp.Notify;
@@ -13,7 +14,7 @@ internal static unsafe class NoticePipe
     /// <returns>An error message, or empty on success.</returns>
     public static string TryWrite(string path, string line)
     {
-        var pipe = NativeProcess.Open(path, WriteOnly | NativeProcess.NonBlocking | NativeProcess.CloseOnExec);
+        var pipe = Libc.open(path, WriteOnly | NativeProcess.NonBlocking | NativeProcess.CloseOnExec);
         if (pipe < 0)
         {
             return Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError());
@@ -24,14 +25,14 @@ internal static unsafe class NoticePipe
             var octets = Encoding.UTF8.GetBytes(line);
             fixed (byte* start = octets)
             {
-                return NativeProcess.Write(pipe, start, (nuint)octets.Length) == octets.Length
+                return Libc.write(pipe, start, (nuint)octets.Length) == octets.Length
                     ? ""
                     : Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError());
             }
         }
         finally
         {
-            _ = NativeProcess.Close(pipe);
+            _ = Libc.close(pipe);
         }
     }
 }

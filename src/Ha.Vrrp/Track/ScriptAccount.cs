@@ -1,13 +1,14 @@
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 using Ha.Resources.Agents;
+using Ha.Resources.Linux;
 
 namespace Ha.Vrrp.Track;
 
 /// <summary>Chooses the user for check and notify scripts: the configured one, or else, as in keepalived,
 /// keepalived_script if that user exists and root otherwise. A script that a non-root user could modify is never run as
 /// root. Source: script_user and enable_script_security in keepalived.conf(5).</summary>
-internal static unsafe partial class ScriptAccount
+internal static unsafe class ScriptAccount
 {
     /// <summary>The default user, if it exists.</summary>
     public const string Usual = "keepalived_script";
@@ -63,7 +64,7 @@ internal static unsafe partial class ScriptAccount
         // getpwnam returns a static buffer that the next call overwrites.
         lock (s_gate)
         {
-            var entry = GetAccount(name);
+            var entry = (Account*)Libc.getpwnam(name);
             if (entry is null)
             {
                 return null;
@@ -72,9 +73,6 @@ internal static unsafe partial class ScriptAccount
             return s_known[name] = (entry->UserId, entry->GroupId);
         }
     }
-
-    [LibraryImport("libc", EntryPoint = "getpwnam", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial Account* GetAccount(string name);
 
     /// <summary>The leading fields of struct passwd.</summary>
     [StructLayout(LayoutKind.Sequential)]

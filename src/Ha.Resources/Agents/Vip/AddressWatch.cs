@@ -1,5 +1,6 @@
 using System.Net;
 using Ha.InformationBase.Model;
+using Ha.Resources.Linux;
 using Ha.Resources.Linux.Processes;
 using Ha.Resources.Linux.Rtnetlink;
 
@@ -89,7 +90,7 @@ public sealed class AddressWatch(Action<string> happened) : IDisposable
         if (_kernel is null)
         {
             _kernel = new KernelWatch();
-            var descriptor = NativeProcess.Control(_kernel.Descriptor, NativeProcess.DuplicateClosed, 0);
+            var descriptor = Libc.fcntl(_kernel.Descriptor, NativeProcess.DuplicateClosed, 0);
             _thread.Add(descriptor, NativeProcess.PollIn, Hear);
         }
     }

@@ -111,7 +111,7 @@ internal static class ControlGroup
         // Kernels before 5.14 have no cgroup.kill, so signal the processes one by one.
         foreach (var process in Processes(folder))
         {
-            _ = NativeProcess.SendSignal(process.Id, NativeProcess.Kill);
+            _ = Libc.kill(process.Id, NativeProcess.Kill);
         }
     }
 
@@ -160,7 +160,7 @@ internal static class ControlGroup
         && (signals >> KillBit & 1) == 1;
 
     /// <summary>Blocks the calling thread for the given time.</summary>
-    public static unsafe void Rest(int lengthMs) => _ = NativeProcess.Poll(null, 0, lengthMs);
+    public static unsafe void Rest(int lengthMs) => _ = Libc.poll(null, 0, lengthMs);
 
     private static void Collect(string folder, List<GroupProcess> all)
     {

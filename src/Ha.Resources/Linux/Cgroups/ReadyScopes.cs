@@ -82,7 +82,7 @@ internal sealed class ReadyScopes(SystemdScopes scopes, Func<string, string> fol
 
         var isIn = kept.Limits == limits && time.GetElapsedTime(kept.At) < s_usable
             && ControlGroup.TryEnter(folderOf(resource), process);
-        _ = NativeProcess.SendSignal(sleeper.Id, NativeProcess.Kill);
+        _ = Libc.kill(sleeper.Id, NativeProcess.Kill);
         return isIn;
     }
 
@@ -100,7 +100,7 @@ internal sealed class ReadyScopes(SystemdScopes scopes, Func<string, string> fol
             }
             else
             {
-                _ = NativeProcess.SendSignal(sleeper, NativeProcess.Kill);
+                _ = Libc.kill(sleeper, NativeProcess.Kill);
             }
 
             // Return no cgroup, so that killing the placeholder never kills the scope. The resource may be running in

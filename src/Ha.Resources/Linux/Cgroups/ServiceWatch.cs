@@ -49,7 +49,7 @@ internal sealed unsafe class ServiceWatch(Action<string> happened, TimeProvider 
             _watched.Add(resource, all);
             foreach (var process in processes)
             {
-                var descriptor = (int)NativeProcess.SystemCall(NativeProcess.PidfdOpenCall, process.Id, 0);
+                var descriptor = (int)Libc.syscall(NativeProcess.PidfdOpenCall, process.Id, 0);
                 isGone |= descriptor < 0;
                 if (descriptor >= 0)
                 {
@@ -60,7 +60,7 @@ internal sealed unsafe class ServiceWatch(Action<string> happened, TimeProvider 
 
             foreach (var (file, line) in s_files)
             {
-                if (NativeProcess.Open(Path.Combine(group, file), NativeProcess.CloseOnExec) is >= 0 and var descriptor)
+                if (Libc.open(Path.Combine(group, file), NativeProcess.CloseOnExec) is >= 0 and var descriptor)
                 {
                     all.Add(descriptor);
                     var before = Read(descriptor, line);
@@ -146,7 +146,7 @@ internal sealed unsafe class ServiceWatch(Action<string> happened, TimeProvider 
     {
         const int room = 512;
         var bytes = stackalloc byte[room];
-        var count = NativeProcess.ReadAt(descriptor, bytes, room, 0);
+        var count = Libc.pread(descriptor, bytes, room, 0);
         return System.Text.Encoding.ASCII.GetString(bytes, (int)Math.Max(count, 0)).Split('\n')
             .FirstOrDefault(line => line.StartsWith(begin, StringComparison.Ordinal)) ?? "";
     }

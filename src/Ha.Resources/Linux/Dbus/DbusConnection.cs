@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using System.Text;
 using System.Threading.Channels;
 using Ha.InformationBase.Model;
@@ -12,7 +11,7 @@ namespace Ha.Resources.Linux.Dbus;
 /// <summary>A D-Bus connection over a Unix socket, either to a message bus or directly to a peer. When it breaks, all
 /// pending calls and watches are notified, and it cannot be used again. Source: D-Bus specification, "Authentication
 /// protocol" (EXTERNAL) and "Message bus messages".</summary>
-internal sealed partial class DbusConnection : IDisposable
+internal sealed class DbusConnection : IDisposable
 {
     /// <summary>The number of signals that a watch buffers. Older ones can be dropped because callers reread the
     /// current state anyway.</summary>
@@ -257,7 +256,7 @@ internal sealed partial class DbusConnection : IDisposable
     // read as BEGIN until more bytes arrive.
     private static async Task<string> Greet(Socket socket, CancellationToken cancel)
     {
-        var user = Geteuid().ToString(CultureInfo.InvariantCulture);
+        var user = Libc.geteuid().ToString(CultureInfo.InvariantCulture);
         var hex = Convert.ToHexStringLower(Encoding.ASCII.GetBytes(user));
         await socket.SendAsync(Encoding.ASCII.GetBytes($"\0AUTH EXTERNAL {hex}\r\nBEGIN\r\n"), cancel);
         var line = new StringBuilder();
@@ -293,9 +292,6 @@ internal sealed partial class DbusConnection : IDisposable
 
         return true;
     }
-
-    [LibraryImport("libc", EntryPoint = "geteuid")]
-    private static partial uint Geteuid();
 }
 
 /// <summary>A bounded queue of matching D-Bus signals. The oldest are dropped when it is full.</summary>

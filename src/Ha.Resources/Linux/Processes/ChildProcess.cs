@@ -62,11 +62,11 @@ internal static unsafe class ChildProcess
 #pragma warning disable RS0030 // A child's time is real time.
         var start = Stopwatch.GetTimestamp();
 #pragma warning restore RS0030
-        if (NativeProcess.GetNice(NativeProcess.OneProcess, 0) < 0)
+        if (Libc.getpriority(NativeProcess.OneProcess, 0) < 0)
         {
             // The daemon may run at a raised priority. A child inherits the nice value of the spawning thread, so reset
             // it first.
-            _ = NativeProcess.SetNice(NativeProcess.OneProcess, 0, 0);
+            _ = Libc.setpriority(NativeProcess.OneProcess, 0, 0);
         }
 
         var standardInput = new Pipe(0);
@@ -127,7 +127,7 @@ internal static unsafe class ChildProcess
         int pid, Pipe output, Pipe errors, long start, TimeSpan timeout, CancellationToken cancel,
         OperationGroup? group)
     {
-        var descriptor = (int)NativeProcess.SystemCall(NativeProcess.PidfdOpenCall, pid, 0);
+        var descriptor = (int)Libc.syscall(NativeProcess.PidfdOpenCall, pid, 0);
         var entries = stackalloc NativeProcess.PollEntry[3];
         var isKilled = false;
         long terminatedAt = 0;
@@ -143,7 +143,7 @@ internal static unsafe class ChildProcess
 #pragma warning disable RS0030 // A child's time is real time.
                     terminatedAt = Stopwatch.GetTimestamp();
 #pragma warning restore RS0030
-                    _ = NativeProcess.SendSignal(-pid, NativeProcess.Terminate);
+                    _ = Libc.kill(-pid, NativeProcess.Terminate);
                 }
                 else if (terminatedAt != 0 && !isKilled
                     && Stopwatch.GetElapsedTime(terminatedAt) >= TimeSpan.FromMilliseconds(GraceMs))
@@ -164,7 +164,7 @@ internal static unsafe class ChildProcess
                 entries[1] = new NativeProcess.PollEntry { Descriptor = output.ReadEnd, Events = NativeProcess.PollIn };
                 entries[2] = new NativeProcess.PollEntry { Descriptor = errors.ReadEnd, Events = NativeProcess.PollIn };
                 var waitMs = terminatedAt != 0 ? 50 : (int)Math.Clamp(left.TotalMilliseconds + 1, 1, PollSliceMs);
-                _ = NativeProcess.Poll(entries, 3, waitMs);
+                _ = Libc.poll(entries, 3, waitMs);
                 output.Drain(entries[1].Happened != 0);
                 errors.Drain(entries[2].Happened != 0);
                 if (entries[0].Happened != 0 && TryReap(descriptor, out var exitCode, out var signal))
@@ -189,7 +189,7 @@ internal static unsafe class ChildProcess
         }
         finally
         {
-            _ = NativeProcess.Close(descriptor);
+            _ = Libc.close(descriptor);
         }
     }
 
@@ -197,7 +197,7 @@ internal static unsafe class ChildProcess
     private static void CollectLater(int pid) => new Thread(() =>
     {
         var end = default(NativeProcess.ChildEnd);
-        _ = NativeProcess.Wait(NativeProcess.ProcessByNumber, (uint)pid, &end, NativeProcess.WaitExited);
+        _ = Libc.waitid(NativeProcess.ProcessByNumber, (uint)pid, &end, NativeProcess.WaitExited);
     })
     {
         IsBackground = true,
@@ -205,14 +205,14 @@ internal static unsafe class ChildProcess
 
     private static void Kill(int pid, OperationGroup? group)
     {
-        _ = NativeProcess.SendSignal(-pid, NativeProcess.Kill);
+        _ = Libc.kill(-pid, NativeProcess.Kill);
         group?.Kill();
     }
 
     private static bool TryReap(int descriptor, out int exitCode, out int signal)
     {
         var end = default(NativeProcess.ChildEnd);
-        var result = NativeProcess.Wait(
+        var result = Libc.waitid(
             NativeProcess.ProcessByDescriptor, (uint)descriptor, &end,
                 NativeProcess.WaitExited | NativeProcess.WaitNoHang);
         var exited = end.Code == 1;
@@ -225,13 +225,13 @@ internal static unsafe class ChildProcess
     // parameters immediately or never.
     private static void Feed(Pipe pipe, string input)
     {
-        _ = NativeProcess.Control(pipe.WriteEnd, NativeProcess.SetFlags, NativeProcess.NonBlocking);
+        _ = Libc.fcntl(pipe.WriteEnd, NativeProcess.SetFlags, NativeProcess.NonBlocking);
         var bytes = Encoding.UTF8.GetBytes(input);
         fixed (byte* start = bytes)
         {
             if (bytes.Length > 0)
             {
-                _ = NativeProcess.Write(pipe.WriteEnd, start, (nuint)bytes.Length);
+                _ = Libc.write(pipe.WriteEnd, start, (nuint)bytes.Length);
             }
         }
 
@@ -245,31 +245,31 @@ internal static unsafe class ChildProcess
         var attributes = stackalloc byte[NativeProcess.OpaqueBytes];
         var actions = stackalloc byte[NativeProcess.OpaqueBytes];
         var signals = stackalloc byte[NativeProcess.OpaqueBytes];
-        _ = NativeProcess.AttributesInit(attributes);
-        _ = NativeProcess.AttributesFlags(
+        _ = Libc.posix_spawnattr_init(attributes);
+        _ = Libc.posix_spawnattr_setflags(
             attributes,
             NativeProcess.SpawnSetGroup | NativeProcess.SpawnSetDefaultSignals | NativeProcess.SpawnSetSignalMask
             | NativeProcess.SpawnSetScheduler);
-        _ = NativeProcess.AttributesGroup(attributes, 0);
-        _ = NativeProcess.SignalsFill(signals);
-        _ = NativeProcess.AttributesDefaults(attributes, signals);
-        _ = NativeProcess.SignalsEmpty(signals);
-        _ = NativeProcess.AttributesMask(attributes, signals);
-        _ = NativeProcess.ActionsInit(actions);
-        _ = NativeProcess.ActionsDuplicate(actions, input.ReadEnd, 0);
-        _ = NativeProcess.ActionsDuplicate(actions, output.WriteEnd, 1);
-        _ = NativeProcess.ActionsDuplicate(actions, errors.WriteEnd, 2);
+        _ = Libc.posix_spawnattr_setpgroup(attributes, 0);
+        _ = Libc.sigfillset(signals);
+        _ = Libc.posix_spawnattr_setsigdefault(attributes, signals);
+        _ = Libc.sigemptyset(signals);
+        _ = Libc.posix_spawnattr_setsigmask(attributes, signals);
+        _ = Libc.posix_spawn_file_actions_init(actions);
+        _ = Libc.posix_spawn_file_actions_adddup2(actions, input.ReadEnd, 0);
+        _ = Libc.posix_spawn_file_actions_adddup2(actions, output.WriteEnd, 1);
+        _ = Libc.posix_spawn_file_actions_adddup2(actions, errors.WriteEnd, 2);
         var root = stackalloc byte[] { (byte)'/', 0 };
-        _ = NativeProcess.ActionsFolder(actions, root);
+        _ = Libc.posix_spawn_file_actions_addchdir_np(actions, root);
         using var argumentVector = new NativeStrings(arguments);
         using var environmentVector = new NativeStrings(environment.Select(pair => $"{pair.Key}={pair.Value}"));
         using var pathText = new NativeStrings([path]);
         int child;
-        var error = NativeProcess.Spawn(
+        var error = Libc.posix_spawn(
             &child, pathText.Vector[0], actions, attributes, argumentVector.Vector, environmentVector.Vector);
         pid = child;
-        _ = NativeProcess.ActionsDestroy(actions);
-        _ = NativeProcess.AttributesDestroy(attributes);
+        _ = Libc.posix_spawn_file_actions_destroy(actions);
+        _ = Libc.posix_spawnattr_destroy(attributes);
         return error;
     }
 }

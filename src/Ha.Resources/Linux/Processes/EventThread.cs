@@ -26,7 +26,7 @@ internal sealed unsafe class EventThread(string name) : IDisposable
         {
             if (_isOver)
             {
-                _ = NativeProcess.Close(descriptor);
+                _ = Libc.close(descriptor);
                 return;
             }
 
@@ -77,7 +77,7 @@ internal sealed unsafe class EventThread(string name) : IDisposable
         if (_wakeWrite < 0 && !_isOver)
         {
             var ends = stackalloc int[2];
-            if (NativeProcess.Pipe(ends, NativeProcess.CloseOnExec | NativeProcess.NonBlocking) != 0)
+            if (Libc.pipe2(ends, NativeProcess.CloseOnExec | NativeProcess.NonBlocking) != 0)
             {
                 throw new IOException($"no pipe: error {Marshal.GetLastPInvokeError()}");
             }
@@ -89,7 +89,7 @@ internal sealed unsafe class EventThread(string name) : IDisposable
         if (_wakeWrite >= 0)
         {
             byte any = 0;
-            _ = NativeProcess.Write(_wakeWrite, &any, 1);
+            _ = Libc.write(_wakeWrite, &any, 1);
         }
     }
 
@@ -101,12 +101,12 @@ internal sealed unsafe class EventThread(string name) : IDisposable
         {
             fixed (NativeProcess.PollEntry* start = next.Entries)
             {
-                _ = NativeProcess.Poll(start, (ulong)next.Entries.Length, -1);
+                _ = Libc.poll(start, (ulong)next.Entries.Length, -1);
             }
 
             if (next.Entries[0].Happened != 0)
             {
-                _ = NativeProcess.Read(next.Entries[0].Descriptor, wakes, most);
+                _ = Libc.read(next.Entries[0].Descriptor, wakes, most);
             }
 
             for (var index = 1; index < next.Entries.Length; index++)
@@ -126,14 +126,14 @@ internal sealed unsafe class EventThread(string name) : IDisposable
         {
             foreach (var descriptor in _toClose)
             {
-                _ = NativeProcess.Close(descriptor);
+                _ = Libc.close(descriptor);
             }
 
             _toClose.Clear();
             if (_isOver)
             {
-                _ = NativeProcess.Close(_wakeRead);
-                _ = NativeProcess.Close(_wakeWrite);
+                _ = Libc.close(_wakeRead);
+                _ = Libc.close(_wakeWrite);
                 _wakeRead = _wakeWrite = -1;
                 return null;
             }

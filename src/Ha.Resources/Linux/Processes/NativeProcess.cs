@@ -2,8 +2,9 @@ using System.Runtime.InteropServices;
 
 namespace Ha.Resources.Linux.Processes;
 
-/// <summary>The libc bindings for spawning, polling, signaling and reaping child processes.</summary>
-internal static unsafe partial class NativeProcess
+/// <summary>The constants and structs of the <see cref="Libc"/> calls that spawn, poll, signal and reap child
+/// processes.</summary>
+internal static unsafe class NativeProcess
 {
     public const short SpawnSetGroup = 2;
     public const short SpawnSetDefaultSignals = 4;
@@ -58,83 +59,4 @@ internal static unsafe partial class NativeProcess
         public uint UserId;
         public int Status;
     }
-
-    [LibraryImport("libc", EntryPoint = "posix_spawn")]
-    public static partial int Spawn(int* pid, byte* path, byte* actions, byte* attributes, byte** arguments,
-        byte** environment);
-
-    [LibraryImport("libc", EntryPoint = "posix_spawnattr_init")]
-    public static partial int AttributesInit(byte* attributes);
-
-    [LibraryImport("libc", EntryPoint = "posix_spawnattr_destroy")]
-    public static partial int AttributesDestroy(byte* attributes);
-
-    [LibraryImport("libc", EntryPoint = "posix_spawnattr_setflags")]
-    public static partial int AttributesFlags(byte* attributes, short flags);
-
-    [LibraryImport("libc", EntryPoint = "posix_spawnattr_setpgroup")]
-    public static partial int AttributesGroup(byte* attributes, int group);
-
-    [LibraryImport("libc", EntryPoint = "posix_spawnattr_setsigdefault")]
-    public static partial int AttributesDefaults(byte* attributes, byte* signals);
-
-    [LibraryImport("libc", EntryPoint = "posix_spawnattr_setsigmask")]
-    public static partial int AttributesMask(byte* attributes, byte* signals);
-
-    [LibraryImport("libc", EntryPoint = "sigfillset")]
-    public static partial int SignalsFill(byte* signals);
-
-    [LibraryImport("libc", EntryPoint = "sigemptyset")]
-    public static partial int SignalsEmpty(byte* signals);
-
-    [LibraryImport("libc", EntryPoint = "posix_spawn_file_actions_init")]
-    public static partial int ActionsInit(byte* actions);
-
-    [LibraryImport("libc", EntryPoint = "posix_spawn_file_actions_destroy")]
-    public static partial int ActionsDestroy(byte* actions);
-
-    [LibraryImport("libc", EntryPoint = "posix_spawn_file_actions_adddup2")]
-    public static partial int ActionsDuplicate(byte* actions, int from, int to);
-
-    [LibraryImport("libc", EntryPoint = "posix_spawn_file_actions_addchdir_np")]
-    public static partial int ActionsFolder(byte* actions, byte* path);
-
-    [LibraryImport("libc", EntryPoint = "pipe2", SetLastError = true)]
-    public static partial int Pipe(int* ends, int flags);
-
-    [LibraryImport("libc", EntryPoint = "close")]
-    public static partial int Close(int descriptor);
-
-    [LibraryImport("libc", EntryPoint = "read", SetLastError = true)]
-    public static partial nint Read(int descriptor, byte* buffer, nuint count);
-
-    [LibraryImport("libc", EntryPoint = "pread", SetLastError = true)]
-    public static partial nint ReadAt(int descriptor, byte* buffer, nuint count, long at);
-
-    [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
-    public static partial nint Write(int descriptor, byte* buffer, nuint count);
-
-    [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
-    public static partial int Control(int descriptor, int command, int flags);
-
-    [LibraryImport("libc", EntryPoint = "poll", SetLastError = true)]
-    public static partial int Poll(PollEntry* entries, ulong count, int timeoutMs);
-
-    [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
-    public static partial int SendSignal(int pid, int signal);
-
-    [LibraryImport("libc", EntryPoint = "getpriority")]
-    public static partial int GetNice(int kind, uint id);
-
-    [LibraryImport("libc", EntryPoint = "setpriority", SetLastError = true)]
-    public static partial int SetNice(int kind, uint id, int nice);
-
-    [LibraryImport("libc", EntryPoint = "waitid", SetLastError = true)]
-    public static partial int Wait(int idType, uint id, ChildEnd* end, int options);
-
-    [LibraryImport("libc", EntryPoint = "syscall", SetLastError = true)]
-    public static partial long SystemCall(long number, long first, long second);
-
-    [LibraryImport("libc", EntryPoint = "open", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
-    public static partial int Open(string path, int flags, int mode = 0);
 }

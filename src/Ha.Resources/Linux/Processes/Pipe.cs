@@ -26,7 +26,7 @@ internal sealed unsafe class Pipe
         _lines = lines;
         _half = kept / 2;
         var ends = stackalloc int[2];
-        if (NativeProcess.Pipe(ends, NativeProcess.CloseOnExec) != 0)
+        if (Libc.pipe2(ends, NativeProcess.CloseOnExec) != 0)
         {
             throw new IOException($"no pipe: error {Marshal.GetLastPInvokeError()}");
         }
@@ -51,12 +51,12 @@ internal sealed unsafe class Pipe
         while (isReady && _readEnd >= 0)
         {
             var entry = new NativeProcess.PollEntry { Descriptor = _readEnd, Events = NativeProcess.PollIn };
-            if (NativeProcess.Poll(&entry, 1, 0) <= 0)
+            if (Libc.poll(&entry, 1, 0) <= 0)
             {
                 return;
             }
 
-            var count = NativeProcess.Read(_readEnd, buffer, ReadBytes);
+            var count = Libc.read(_readEnd, buffer, ReadBytes);
             if (count <= 0)
             {
                 CloseRead();
@@ -113,7 +113,7 @@ internal sealed unsafe class Pipe
     {
         if (descriptor >= 0)
         {
-            _ = NativeProcess.Close(descriptor);
+            _ = Libc.close(descriptor);
             descriptor = -1;
         }
     }

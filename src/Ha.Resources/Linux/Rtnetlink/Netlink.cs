@@ -1,10 +1,9 @@
 using System.Net;
-using System.Runtime.InteropServices;
 
 namespace Ha.Resources.Linux.Rtnetlink;
 
 /// <summary>Adds, removes and lists IP addresses through rtnetlink. Source: rtnetlink(7), linux/if_addr.h.</summary>
-internal static partial class Netlink
+internal static class Netlink
 {
     public const int Exists = 17;
     public const int Absent = 99;
@@ -49,7 +48,7 @@ internal static partial class Netlink
     }
 
     /// <summary>Returns an interface's index, or 0 if there is no interface with that name.</summary>
-    public static int IndexOf(string device) => (int)NameToIndex(device);
+    public static int IndexOf(string device) => (int)Libc.if_nametoindex(device);
 
     private static int Change(AddressMessage request, ushort flags)
     {
@@ -62,7 +61,4 @@ internal static partial class Netlink
         using var socket = new NetlinkSocket();
         return socket.Ask(message);
     }
-
-    [LibraryImport("libc", EntryPoint = "if_nametoindex", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial uint NameToIndex(string name);
 }

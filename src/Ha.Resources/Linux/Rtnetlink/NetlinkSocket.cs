@@ -5,7 +5,7 @@ using System.Runtime.InteropServices;
 namespace Ha.Resources.Linux.Rtnetlink;
 
 /// <summary>A reusable netlink socket, by default for rtnetlink. It is not thread-safe. Source: netlink(7).</summary>
-internal sealed unsafe partial class NetlinkSocket : IDisposable
+internal sealed unsafe class NetlinkSocket : IDisposable
 {
     /// <summary>EINTR, which means that the request should be retried.</summary>
     public const int Interrupted = 4;
@@ -33,15 +33,15 @@ internal sealed unsafe partial class NetlinkSocket : IDisposable
     /// <param name="protocol">The NETLINK_* protocol number; 0 is NETLINK_ROUTE.</param>
     public NetlinkSocket(uint groups = 0, int protocol = 0)
     {
-        Descriptor = OpenSocket(Family, SocketRaw | CloseOnExec | (groups == 0 ? 0 : NonBlocking), protocol);
+        Descriptor = Libc.socket(Family, SocketRaw | CloseOnExec | (groups == 0 ? 0 : NonBlocking), protocol);
         OpenError = Descriptor < 0 ? Marshal.GetLastPInvokeError() : 0;
         if (groups != 0 && Descriptor >= 0)
         {
             // sockaddr_nl: the family, the port ID (0 lets the kernel assign one), and the multicast groups.
             var address = stackalloc uint[3] { Family, 0, groups };
-            OpenError = BindSocket(Descriptor, address, 12) < 0 ? Marshal.GetLastPInvokeError() : 0;
+            OpenError = Libc.bind(Descriptor, address, 12) < 0 ? Marshal.GetLastPInvokeError() : 0;
             var size = EventBufferBytes;
-            _ = SetOption(Descriptor, 1, ForceReceiveBuffer, &size, sizeof(int));
+            _ = Libc.setsockopt(Descriptor, 1, ForceReceiveBuffer, &size, sizeof(int));
         }
     }
 
@@ -65,7 +65,7 @@ internal sealed unsafe partial class NetlinkSocket : IDisposable
         BinaryPrimitives.WriteUInt32LittleEndian(message[8..], sequence);
         fixed (byte* start = message)
         {
-            if (Send(Descriptor, start, (nuint)message.Length, 0) < 0)
+            if (Libc.send(Descriptor, start, (nuint)message.Length, 0) < 0)
             {
                 return Marshal.GetLastPInvokeError();
             }
@@ -74,7 +74,7 @@ internal sealed unsafe partial class NetlinkSocket : IDisposable
         // Skip any leftover replies to earlier requests.
         for (var count = 0; count < MaxAnswers; count++)
         {
-            var length = (int)Receive(Descriptor, _answer, AnswerBytes, 0);
+            var length = (int)Libc.recv(Descriptor, _answer, AnswerBytes, 0);
             if (length < 0)
             {
                 return Marshal.GetLastPInvokeError();
@@ -104,7 +104,7 @@ internal sealed unsafe partial class NetlinkSocket : IDisposable
         BinaryPrimitives.WriteUInt32LittleEndian(message[8..], sequence);
         fixed (byte* start = message)
         {
-            if (Send(Descriptor, start, (nuint)message.Length, 0) < 0)
+            if (Libc.send(Descriptor, start, (nuint)message.Length, 0) < 0)
             {
                 return Marshal.GetLastPInvokeError();
             }
@@ -113,7 +113,7 @@ internal sealed unsafe partial class NetlinkSocket : IDisposable
         var isChanged = false;
         for (var count = 0; count < MaxParts; count++)
         {
-            var length = (int)Receive(Descriptor, _answer, AnswerBytes, 0);
+            var length = (int)Libc.recv(Descriptor, _answer, AnswerBytes, 0);
             if (length < 0)
             {
                 return Marshal.GetLastPInvokeError();
@@ -152,7 +152,7 @@ internal sealed unsafe partial class NetlinkSocket : IDisposable
     /// were lost.</returns>
     public ReadOnlySpan<byte> TakeEvents(out bool isOverrun)
     {
-        var length = (int)Receive(Descriptor, _answer, AnswerBytes, 0);
+        var length = (int)Libc.recv(Descriptor, _answer, AnswerBytes, 0);
         isOverrun = length < 0 && Marshal.GetLastPInvokeError() == 105;
         return length <= 0 ? [] : new ReadOnlySpan<byte>(_answer, length);
     }
@@ -161,27 +161,9 @@ internal sealed unsafe partial class NetlinkSocket : IDisposable
     {
         if (Descriptor >= 0)
         {
-            _ = CloseSocket(Descriptor);
+            _ = Libc.close(Descriptor);
         }
 
         NativeMemory.Free(_answer);
     }
-
-    [LibraryImport("libc", EntryPoint = "socket", SetLastError = true)]
-    private static partial int OpenSocket(int family, int type, int protocol);
-
-    [LibraryImport("libc", EntryPoint = "bind", SetLastError = true)]
-    private static partial int BindSocket(int socket, void* address, uint length);
-
-    [LibraryImport("libc", EntryPoint = "setsockopt")]
-    private static partial int SetOption(int socket, int level, int name, void* value, uint length);
-
-    [LibraryImport("libc", EntryPoint = "close")]
-    private static partial int CloseSocket(int socket);
-
-    [LibraryImport("libc", EntryPoint = "send", SetLastError = true)]
-    private static partial nint Send(int socket, byte* message, nuint length, int flags);
-
-    [LibraryImport("libc", EntryPoint = "recv", SetLastError = true)]
-    private static partial nint Receive(int socket, byte* buffer, nuint length, int flags);
 }

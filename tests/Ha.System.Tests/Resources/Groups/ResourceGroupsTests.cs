@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.Ocf;
+using Ha.Resources.Linux;
 using Ha.Resources.Linux.Cgroups;
 using Ha.Resources.Linux.Processes;
 
@@ -115,7 +116,7 @@ public sealed class ResourceGroupsTests : IDisposable
     private static int Number(string file) => int.Parse(File.ReadAllText(file));
 
     private static void Kill(string file) =>
-        Assert.Equal(0, NativeProcess.SendSignal(Number(file), NativeProcess.Kill));
+        Assert.Equal(0, Libc.kill(Number(file), NativeProcess.Kill));
 
     private ResourceGroups NewGroups() => new("n1", _folder.Path, _happened.Add, TimeProvider.System);
 
