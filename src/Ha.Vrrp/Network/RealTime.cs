@@ -2,8 +2,12 @@ using System.Globalization;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Ha.Resources.Agents.Vip;
 using Ha.Resources.Linux;
 using Ha.Resources.Linux.Processes;
+using Ha.Resources.Linux.Rtnetlink;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Keepalived;
 
 namespace Ha.Vrrp.Network;
 
@@ -72,14 +76,22 @@ public static unsafe class RealTime
         ? ""
         : $"memory is not locked: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}; it needs CAP_IPC_LOCK";
 
-    /// <summary>JIT-compiles methods in advance, so that the real-time path does not wait for the compiler later. The
-    /// types are selected by namespace.</summary>
+    /// <summary>The types that the real-time process may run between two advertisements: this project's, except those
+    /// that read configuration files, and the netlink and address announcement code in Ha.Resources.</summary>
+    internal static IEnumerable<Type> PreparedTypes => typeof(RealTime).Assembly.GetTypes()
+        .Where(type => type.Namespace?.StartsWith("Ha.", StringComparison.Ordinal) == true
+            && !IsBeside(type, typeof(VrrpReader))
+            && !IsBeside(type, typeof(KeepalivedImport)))
+        .Concat(typeof(Libc).Assembly.GetTypes().Where(type =>
+            type == typeof(Libc) || IsBeside(type, typeof(NetlinkSocket)) || IsBeside(
+                type, typeof(AnnouncementCodec))));
+
+    /// <summary>Compiles the methods of <see cref="PreparedTypes"/> now, so that the real-time path does not wait for
+    /// the JIT compiler later.</summary>
     public static void Prepare()
     {
         Marshal.PrelinkAll(typeof(Libc));
-        foreach (var type in typeof(RealTime).Assembly.GetTypes()
-            .Where(type => type.Namespace?.StartsWith("Ha.Vrrp", StringComparison.Ordinal) == true
-                || type.Namespace == "Ha.Resources.Vip"))
+        foreach (var type in PreparedTypes)
         {
             if (type.ContainsGenericParameters)
             {
@@ -98,4 +110,8 @@ public static unsafe class RealTime
             }
         }
     }
+
+    // Namespaces come from types, not from strings, so that moving the code cannot silently empty the selection.
+    private static bool IsBeside(Type type, Type example) =>
+        type.Namespace?.StartsWith(example.Namespace!, StringComparison.Ordinal) == true;
 }
