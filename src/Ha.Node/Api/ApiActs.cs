@@ -59,36 +59,20 @@ internal sealed class ApiActs(INodeGateway node, ApiChanges changes, Func<long> 
             return;
         }
 
-        // Skip the preview if it would go unused: this is not a dry run, and the change is allowed to disturb any
-        // resource.
-        var preview = wanted.IsDryRun || wanted is { IsSure: false, Allowed: not null }
-            ? PreviewView.Of(cib, change, time) : null;
-        var refusal = preview?.Refusal ?? CibChanges.Apply(cib, change).Refusal;
-        var disturbed = wanted.Allowed is { } allowed ? preview?.Disturbed(allowed) ?? [] : [];
-        var doubt = ReachView.CannotBe(cib, change, time);
-        if (refusal.Length > 0 && (node.View.IsActive || change is not CibChange.ConfirmOff))
+        var request = new GuardedChange(change, wanted.Allowed, wanted.IsDryRun, wanted.IsSure);
+        await (ChangeGuard.Check(cib, node.View.IsActive, request, time) switch
         {
-            await Refuse(context, ExitCode.Refused, refusal);
-        }
-        else if (wanted.IsDryRun)
-        {
-            await ApiServer.Write(
-                context, preview!.Reply with { Disturbed = disturbed, Doubt = doubt }, ReplyJson.Default.PlanReply);
-        }
-        else if (!wanted.IsSure && disturbed.Count > 0)
-        {
-            await Refuse(
+            GuardVerdict.Invalid invalid => Refuse(context, ExitCode.Refused, invalid.Reason),
+            GuardVerdict.DryRun dryRun => ApiServer.Write(
+                context, dryRun.Plan with { Disturbed = dryRun.Disturbed, Doubt = dryRun.Unreachable },
+                ReplyJson.Default.PlanReply),
+            GuardVerdict.Disturbs { Resources: var disturbed } => Refuse(
                 context, ExitCode.Refused,
-                $"this would also stop or move {string.Join(", ", disturbed)}; add --allow {string.Join(' ', disturbed)}, or --yes");
-        }
-        else if (!wanted.IsSure && doubt is not null)
-        {
-            await Refuse(context, ExitCode.CannotBeReached, $"{doubt}; to ask for it all the same: --yes");
-        }
-        else
-        {
-            await changes.Propose(context, change);
-        }
+                $"this would also stop or move {string.Join(", ", disturbed)}; add --allow {string.Join(' ', disturbed)}, or --yes"),
+            GuardVerdict.Unreachable unreachable => Refuse(
+                context, ExitCode.CannotBeReached, $"{unreachable.Reason}; to ask for it all the same: --yes"),
+            _ => changes.Propose(context, change),
+        });
     }
 
     private static Task Refuse(HttpContext context, int code, string text) => ApiServer.Refuse(

@@ -59,46 +59,30 @@ internal static class ChangeRun
     /// apply</c>.</summary>
     public static async Task<int> Send(
         Invocation call, NodeClient client, ParseResult parsed, ChangeFlags flags, CibReply state, Cib cib,
-            CibChange change,
-        IReadOnlyList<string>? named, long now, CancellationToken cancel, bool mustWait = false)
+        CibChange change, IReadOnlyList<string>? named, long now, CancellationToken cancel, bool mustWait = false)
     {
         if (NoMajority(state, change) is { } alone)
         {
             return call.Fail(ExitCode.NoQuorum, alone);
         }
 
-        // Without an active epoch the status of other nodes is stale, so it must not block a manual confirmation that a
-        // node is off.
-        var preview = PreviewView.Of(cib, change, now);
-        if (preview.Refusal.Length > 0 && (state.Active || change is not CibChange.ConfirmOff))
+        var request = new GuardedChange(
+            change, named?.Concat(parsed.GetValue(flags.Allow) ?? []).ToHashSet(StringComparer.Ordinal),
+            parsed.GetValue(flags.DryRun), parsed.GetValue(flags.Yes));
+        switch (ChangeGuard.Check(cib, state.Active, request, now))
         {
-            return call.Fail(
-                change is CibChange.SetConfiguration { ExpectedRevision: { } expected } && expected != cib.Revision
-                    ? ExitCode.RevisionMoved
-                    : change is CibChange.ConfirmOff or CibChange.SetConfiguration ? ExitCode.Refused
-                    : ExitCode.Failed,
-                preview.Refusal);
-        }
-
-        if (parsed.GetValue(flags.DryRun))
-        {
-            call.Print(preview.Reply, ReplyJson.Default.PlanReply, PreviewText.Of);
-            return ExitCode.Ok;
-        }
-
-        var allowed = named?.Concat(parsed.GetValue(flags.Allow) ?? []).ToHashSet(StringComparer.Ordinal);
-        if (allowed is not null && !parsed.GetValue(flags.Yes)
-            && preview.Disturbed(allowed) is { Count: > 0 } disturbed)
-        {
-            return call.Fail(
-                ExitCode.Refused,
-                $"refused, since only what a command names may stop or move: {string.Join(", ", disturbed.Select(id => Named(cib, id)))}; "
-                + $"look with --dry-run, then add --allow {string.Join(' ', disturbed)}, or --yes");
-        }
-
-        if (!parsed.GetValue(flags.Yes) && ReachView.CannotBe(cib, change, now) is { } reason)
-        {
-            return call.Fail(ExitCode.CannotBeReached, $"{reason}; to ask for it all the same: --yes");
+            case GuardVerdict.Invalid invalid:
+                return call.Fail(ExitCodeOfInvalid(cib, change), invalid.Reason);
+            case GuardVerdict.DryRun dryRun:
+                call.Print(dryRun.Plan, ReplyJson.Default.PlanReply, PreviewText.Of);
+                return ExitCode.Ok;
+            case GuardVerdict.Disturbs { Resources: var disturbed }:
+                return call.Fail(
+                    ExitCode.Refused,
+                    $"refused, since only what a command names may stop or move: {string.Join(", ", disturbed.Select(id => Named(cib, id)))}; "
+                    + $"look with --dry-run, then add --allow {string.Join(' ', disturbed)}, or --yes");
+            case GuardVerdict.Unreachable unreachable:
+                return call.Fail(ExitCode.CannotBeReached, $"{unreachable.Reason}; to ask for it all the same: --yes");
         }
 
         var sent = await client.Post("v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, cancel);
@@ -148,6 +132,14 @@ internal static class ChangeRun
 
         return error is null ? ExitCode.Ok : call.Fail(error);
     }
+
+    private static int ExitCodeOfInvalid(Cib cib, CibChange change) => change switch
+    {
+        CibChange.SetConfiguration { ExpectedRevision: { } expected } when expected != cib.Revision =>
+            ExitCode.RevisionMoved,
+        CibChange.ConfirmOff or CibChange.SetConfiguration => ExitCode.Refused,
+        _ => ExitCode.Failed,
+    };
 
     private static string? NoMajority(CibReply state, CibChange change) =>
         state.Active || state.Quorate || change is CibChange.ConfirmOff

@@ -1,0 +1,81 @@
+using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
+
+namespace Ha.Api;
+
+/// <summary>A change that an administrator asks for, with the options that affect the guard.</summary>
+/// <param name="Change">The change.</param>
+/// <param name="Allowed">The resources that may stop or move: those that the command names, and those given with
+/// --allow. Null allows all, for commands about a whole node.</param>
+/// <param name="IsDryRun">True for --dry-run.</param>
+/// <param name="IsForced">True for --yes, which skips the checks for side effects and for an unreachable goal.</param>
+internal sealed record GuardedChange(CibChange Change, HashSet<string>? Allowed, bool IsDryRun, bool IsForced);
+
+/// <summary>The decision of <see cref="ChangeGuard"/>.</summary>
+internal abstract record GuardVerdict
+{
+    private GuardVerdict() { }
+
+    /// <summary>The cluster would reject the change.</summary>
+    public sealed record Invalid(string Reason) : GuardVerdict;
+
+    /// <summary>The result of a dry run, with what the two checks would say about the real change.</summary>
+    public sealed record DryRun(PlanReply Plan, IReadOnlyList<string> Disturbed, string? Unreachable) : GuardVerdict;
+
+    /// <summary>The change would stop or move resources that the administrator did not name.</summary>
+    public sealed record Disturbs(IReadOnlyList<string> Resources) : GuardVerdict;
+
+    /// <summary>The change is valid, but the scheduler could not reach the requested state.</summary>
+    public sealed record Unreachable(string Reason) : GuardVerdict;
+
+    /// <summary>The change may be sent to the cluster.</summary>
+    public sealed record Accepted : GuardVerdict;
+}
+
+/// <summary>Decides whether a change may be sent to the cluster. The command line and the web UI both call it, and each
+/// turns the verdict into its own message and exit code.</summary>
+internal static class ChangeGuard
+{
+    /// <summary>Applies the change to a copy of the CIB and checks the resulting plan.</summary>
+    /// <param name="cib">The node's committed state.</param>
+    /// <param name="isActive">True if the node is in an active epoch.</param>
+    /// <param name="request">The change and its options.</param>
+    /// <param name="now">Seconds since 1970, for rules.</param>
+    public static GuardVerdict Check(Cib cib, bool isActive, GuardedChange request, long now)
+    {
+        var change = request.Change;
+
+        // A preview runs the scheduler twice, so it is skipped when nothing would use it.
+        var preview = request.IsDryRun || request is { IsForced: false, Allowed: not null }
+            ? PreviewView.Of(cib, change, now) : null;
+        var refusal = preview?.Refusal ?? CibChanges.Apply(cib, change).Refusal;
+
+        // Without an active epoch the status of other nodes is stale, so it must not block a manual confirmation that a
+        // node is off.
+        if (refusal.Length > 0 && (isActive || change is not CibChange.ConfirmOff))
+        {
+            return new GuardVerdict.Invalid(refusal);
+        }
+
+        var disturbed = request.Allowed is { } allowed ? preview?.Disturbed(allowed) ?? [] : [];
+        if (request.IsDryRun)
+        {
+            return new GuardVerdict.DryRun(preview!.Reply, disturbed, ReachView.CannotBe(cib, change, now));
+        }
+
+        if (request.IsForced)
+        {
+            return new GuardVerdict.Accepted();
+        }
+
+        if (disturbed.Count > 0)
+        {
+            return new GuardVerdict.Disturbs(disturbed);
+        }
+
+        return ReachView.CannotBe(cib, change, now) is { } reason
+            ? new GuardVerdict.Unreachable(reason) : new GuardVerdict.Accepted();
+    }
+}
