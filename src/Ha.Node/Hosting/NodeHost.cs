@@ -57,18 +57,15 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     private readonly RouterFacts _routerFacts;
     private readonly SystemdAgent _systemd;
     private readonly ResourceGroups _groups;
-    private readonly ComingStarts _starts;
     private readonly AddressWatch _addresses;
-    private readonly EventLog _events = new();
-    private readonly RevisionLog _revisions = new();
-    private readonly StepLog _steps = new();
-    private readonly WarmUp _warmUp;
     private readonly ITimer _freed = FreedMemory.GiveBack(TimeProvider.System);
-    private readonly HistoryKeeper? _history;
-    private readonly HistoryExchange? _exchange;
+    private readonly HistoryRecorder _history;
     private readonly ClientBook _clients;
     private readonly AlertReceivers _receivers;
     private readonly AlertDesk _alerts;
+
+    // Called in order, on the replica's thread, after each change of its state. A listener must not block.
+    private readonly Action<CommitBatch>[] _commitListeners;
     private readonly PlanMemory _plans = new();
     private readonly MetricsDesk? _metrics;
     private readonly TaskCompletionSource<int> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -102,9 +99,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         View = new ReplicaView(
             settings.Name, Cib.Empty, new EpochState.Inactive("the node is starting", false, TimeSpan.Zero), 0, []);
         var secrets = settings.OpenSecrets();
-        _history = settings.HistoryEvents == 0 ? null : HistoryOf(settings, secrets);
-        _exchange = _history is null ? null : ExchangeOf(_history);
-        _warmUp = new WarmUp(() => View, Now);
+        _history = new HistoryRecorder(settings, secrets, () => View, message => _node?.Tell(message), OnHistory);
         _receivers = new AlertReceivers(secrets, text => Say(LogLevel.InfoLevel, text));
         _alerts = new AlertDesk(PastOfAlerts(), _receivers, TimeProvider.System, Warn, MarkAlerts);
         _metrics = MetricsDesk.Of(settings, _incarnation, this, _plans, () => _alerts.Counts);
@@ -114,7 +109,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
             Happened = LookAgain,
         };
         _groups = GroupsOf(settings);
-        _starts = new ComingStarts(_groups, () => View, Now);
+        _commitListeners = CreateCommitListeners();
         _clients = new ClientBook(
             ClientBook.OfHost, () => PastExchange.PeersOf(View).Present,
             (node, letter) => _node?.Tell(new ReplicaMessage.Post(node, letter)), ClientNudge.Send, TimeProvider.System,
@@ -242,15 +237,11 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         .FirstOrDefault(usage => usage is not null);
 
     /// <inheritdoc/>
-    public IReadOnlyList<EventReply> EventsAfter(long after) => _events.After(after);
+    public IReadOnlyList<EventReply> EventsAfter(long after) => _history.Events.After(after);
 
     /// <inheritdoc/>
-    public async Task<HistoryAnswer> Past(string stream, HistoryQuery query, CancellationToken cancel)
-    {
-        var kept = _history is null
-            ? new HistoryAnswer([], "") : await _history.Read(stream, query, cancel);
-        return stream == PastStreams.Revisions ? _revisions.With(kept, query) : kept;
-    }
+    public Task<HistoryAnswer> Past(string stream, HistoryQuery query, CancellationToken cancel) =>
+        _history.Read(stream, query, cancel);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -267,8 +258,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
             await _metrics.DisposeAsync();
         }
 
-        _exchange?.Dispose();
-        _history?.Dispose();
+        _history.Dispose();
         _alerts.Dispose();
         _receivers.Dispose();
         _link.Stop();
@@ -352,21 +342,8 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         .Where(pair => pair.Value is not null)
         .Select(pair => new KeyValuePair<string, string>(pair.Key, pair.Value!)));
 
-    private HistoryKeeper HistoryOf(NodeSettings settings, SecretStore secrets) => new(
-        new HistorySettings(Path.Combine(settings.StateFolder, "history.db"))
-        {
-            Server = settings.HistoryDatabase is { } address ? new HistoryServer(address, settings.Name) : null,
-            Password = () => settings.HistoryPassword is { } reference
-                ? (secrets.Find(reference, out var secret), secret) : ("", ""),
-        },
-        PastStreams.Of(_events, _revisions, _steps, settings, () => View), HistoryProcess.Run, OnHistory);
-
-    private AlertPast? PastOfAlerts() => _history is null
+    private AlertPast? PastOfAlerts() => !_history.IsPersistent
         ? null : new AlertPast((query, cancel) => Past(PastStreams.Steps, query, cancel), TimeProvider.System);
-
-    private HistoryExchange ExchangeOf(HistoryKeeper history) => new(
-        history, new ExchangePace(), () => PastExchange.PeersOf(View),
-        (node, letter) => _node?.Tell(new ReplicaMessage.Post(node, letter)));
 
     private ResourceGroups GroupsOf(NodeSettings settings) =>
         new(settings.Name, settings.RunFolder, LookAgain, TimeProvider.System)
@@ -391,16 +368,31 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
 
     private bool MayRunSomething(Cib cib) => LeaveMachine.Remaining(cib, _settings.Name).Count > 0;
 
+    private Action<CommitBatch>[] CreateCommitListeners()
+    {
+        var prefetch = new ComingStarts(_groups, () => View, Now);
+        var warmUp = new WarmUp(() => View, Now);
+        return
+        [
+            // The prefetch comes first, because a resource's start waits for its cgroup.
+            batch => prefetch.Hear(batch.Changes),
+            _history.OnCommitted,
+            batch => _alerts.Hear(batch.Before, batch.View, batch.Changes, batch.Now, batch.ClockOffset),
+            batch => _metrics?.Hear(batch.View, batch.Changes),
+            _ => warmUp.Hear(),
+        ];
+    }
+
     private void OnReplica(object happened)
     {
         if (happened is ReplicaEvent.LetterCame letter && !_clients.Heard(letter.Content))
         {
-            _exchange?.Heard(letter.From, letter.Content);
+            _history.OnDirectMessage(letter);
         }
 
         if (happened is ReplicaEvent.Remembered past)
         {
-            _events.Remember(past.Changes, past.Before.Status);
+            _history.Events.Remember(past.Changes, past.Before.Status);
             _alerts.Hear(past.Before, past.View, past.Changes, _system.Scheduler.Now);
         }
 
@@ -411,31 +403,17 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
 
         var before = View.Cib;
         View = moved.View;
-        _starts.Hear(moved.Changes);
         Volatile.Write(
             ref _inactiveAt,
             View.IsActive ? 0 : _inactiveAt != 0 ? _inactiveAt : TimeProvider.System.GetTimestamp());
         var now = _system.Scheduler.Now;
         var behind = now - DateTimeOffset.FromUnixTimeSeconds(View.Seconds(_system.Scheduler.MonotonicClock, now));
-        _events.Add(moved.Changes, now, before.Status, behind);
-        _alerts.Hear(before, View, moved.Changes, now, behind);
-        _revisions.Add(View, moved.Changes, now);
-        _metrics?.Hear(View, moved.Changes);
-        if (_history is not null)
+        var batch = new CommitBatch(before, View, moved.Changes, now, behind);
+        foreach (var listener in _commitListeners)
         {
-            _steps.Add(View, moved.Changes, now, behind);
-            if (!moved.Changes.IsEmpty)
-            {
-                _history.Happened();
-            }
-
-            if (moved.Changes.Any(committed => committed.Change is CibChange.StartEpoch))
-            {
-                _exchange?.Look();
-            }
+            listener(batch);
         }
 
-        _warmUp.Hear();
         TellWaiting();
         if (NodeBuild.Due(View, _version) is { } change
             && !Interlocked.Exchange(ref _saysBuild, true))
@@ -450,7 +428,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     private void OnHistory(HistoryNews news)
     {
         Say(news.IsTrouble ? LogLevel.WarningLevel : LogLevel.InfoLevel, news.Text);
-        _events.Add(PastEvent.OfHistory, $"{_settings.Name}: {news.Text}", _system.Scheduler.Now);
+        _history.Events.Add(PastEvent.OfHistory, $"{_settings.Name}: {news.Text}", _system.Scheduler.Now);
         TellWaiting();
     }
 

@@ -1,0 +1,88 @@
+using Ha.Actors.Replication;
+using Ha.History;
+using Ha.InformationBase.Model;
+using Ha.Node.Hosting;
+using Ha.Node.Settings;
+using Ha.Resources.Secrets;
+
+namespace Ha.Node.Events;
+
+/// <summary>Records events, configuration revisions and committed changes. Recent ones are kept in memory. If the
+/// history is enabled, they are also written to its database and exchanged with nodes that missed them.</summary>
+internal sealed class HistoryRecorder : IDisposable
+{
+    private readonly RevisionLog _revisions = new();
+    private readonly StepLog _changes = new();
+    private readonly HistoryKeeper? _keeper;
+    private readonly HistoryExchange? _exchange;
+
+    /// <summary>Starts the history, unless node.conf disables it.</summary>
+    /// <param name="settings">The node's settings.</param>
+    /// <param name="secrets">Resolves the password of a history database on a server.</param>
+    /// <param name="view">Returns the replica's current state.</param>
+    /// <param name="send">Sends a direct message to another node.</param>
+    /// <param name="report">Called when the history fails or recovers.</param>
+    public HistoryRecorder(
+        NodeSettings settings, SecretStore secrets, Func<ReplicaView> view, Action<ReplicaMessage.Post> send,
+        Action<HistoryNews> report)
+    {
+        if (settings.HistoryEvents == 0)
+        {
+            return;
+        }
+
+        var database = new HistorySettings(Path.Combine(settings.StateFolder, "history.db"))
+        {
+            Server = settings.HistoryDatabase is { } address ? new HistoryServer(address, settings.Name) : null,
+            Password = () => settings.HistoryPassword is { } reference
+                ? (secrets.Find(reference, out var secret), secret) : ("", ""),
+        };
+        _keeper = new HistoryKeeper(
+            database, PastStreams.Of(Events, _revisions, _changes, settings, view), HistoryProcess.Run, report);
+        _exchange = new HistoryExchange(
+            _keeper, new ExchangePace(), () => PastExchange.PeersOf(view()),
+            (node, content) => send(new ReplicaMessage.Post(node, content)));
+    }
+
+    public EventLog Events { get; } = new();
+
+    /// <summary>True if the history is written to a database.</summary>
+    public bool IsPersistent => _keeper is not null;
+
+    public void OnCommitted(CommitBatch batch)
+    {
+        Events.Add(batch.Changes, batch.Now, batch.Before.Status, batch.ClockOffset);
+        _revisions.Add(batch.View, batch.Changes, batch.Now);
+        if (_keeper is null)
+        {
+            return;
+        }
+
+        _changes.Add(batch.View, batch.Changes, batch.Now, batch.ClockOffset);
+        if (!batch.Changes.IsEmpty)
+        {
+            _keeper.Happened();
+        }
+
+        // A new epoch can bring nodes that have the part of the history that this node missed.
+        if (batch.Changes.Any(committed => committed.Change is CibChange.StartEpoch))
+        {
+            _exchange?.Look();
+        }
+    }
+
+    public void OnDirectMessage(ReplicaEvent.LetterCame message) => _exchange?.Heard(message.From, message.Content);
+
+    /// <summary>Queries one of the streams of <see cref="PastStreams"/>.</summary>
+    public async Task<HistoryAnswer> Read(string stream, HistoryQuery query, CancellationToken cancel)
+    {
+        var stored = _keeper is null ? new HistoryAnswer([], "") : await _keeper.Read(stream, query, cancel);
+        return stream == PastStreams.Revisions ? _revisions.With(stored, query) : stored;
+    }
+
+    public void Dispose()
+    {
+        _exchange?.Dispose();
+        _keeper?.Dispose();
+    }
+}
