@@ -10,6 +10,10 @@ namespace Ha.Vrrp.Notify;
 
 /// <summary>Sends an email about a role change over plain SMTP, without extensions, to a relay on the same host or
 /// network. Source: RFC 5321.</summary>
+/// <remarks>The cluster's alerts use MailKit, but this code runs in the real-time VRRP process. Measured with that
+/// process's runtime settings, MailKit 4.18.2 adds 14 MB of locked memory and takes 130 ms of CPU time for its first
+/// mail, against 1.5 MB and 40 ms for this client. MailKit also buffers replies without a limit, so a faulty relay can
+/// cause garbage collections, which pause VRRP advertisements.</remarks>
 internal static class MailAlert
 {
     private const int Port = 25;

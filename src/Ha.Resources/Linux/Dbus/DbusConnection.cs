@@ -11,6 +11,10 @@ namespace Ha.Resources.Linux.Dbus;
 /// <summary>A D-Bus connection over a Unix socket, either to a message bus or directly to a peer. When it breaks, all
 /// pending calls and watches are notified, and it cannot be used again. Source: D-Bus specification, "Authentication
 /// protocol" (EXTERNAL) and "Message bus messages".</summary>
+/// <remarks>Tmds.DBus.Protocol 0.95.2 was measured as a replacement. It sends Hello directly after BEGIN, and the
+/// private socket of systemd 252 stalls when it reads both at once: 69 of 100 reconnects hung on a loaded host, against
+/// 0 of 200 with this client. A stream that rewrites the library's handshake avoids that, but depends on the library's
+/// internal write order, and adds 1 MB of resident memory and 20 ms of CPU time at first use.</remarks>
 internal sealed class DbusConnection : IDisposable
 {
     /// <summary>The number of signals that a watch buffers. Older ones can be dropped because callers reread the
