@@ -22,7 +22,8 @@ internal abstract record GuardVerdict
     public sealed record Invalid(string Reason) : GuardVerdict;
 
     /// <summary>The result of a dry run, with what the two checks would say about the real change.</summary>
-    public sealed record DryRun(PlanReply Plan, IReadOnlyList<string> Disturbed, string? Unreachable) : GuardVerdict;
+    public sealed record DryRun(PlanReply Plan, IReadOnlyList<string> Disturbed, string? WhyUnreachable)
+        : GuardVerdict;
 
     /// <summary>The change would stop or move resources that the administrator did not name.</summary>
     public sealed record Disturbs(IReadOnlyList<string> Resources) : GuardVerdict;

@@ -1,6 +1,6 @@
 using Ha.InformationBase.Model;
 using Ha.Resources.Database;
-using static Ha.Resources.Agents.OcfExit;
+using static Ha.InformationBase.Model.OcfExit;
 
 namespace Ha.Postgres;
 

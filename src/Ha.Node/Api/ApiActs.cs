@@ -64,7 +64,7 @@ internal sealed class ApiActs(INodeGateway node, ApiChanges changes, Func<long> 
         {
             GuardVerdict.Invalid invalid => Refuse(context, ExitCode.Refused, invalid.Reason),
             GuardVerdict.DryRun dryRun => ApiServer.Write(
-                context, dryRun.Plan with { Disturbed = dryRun.Disturbed, Doubt = dryRun.Unreachable },
+                context, dryRun.Plan with { Disturbed = dryRun.Disturbed, Doubt = dryRun.WhyUnreachable },
                 ReplyJson.Default.PlanReply),
             GuardVerdict.Disturbs { Resources: var disturbed } => Refuse(
                 context, ExitCode.Refused,

@@ -36,7 +36,7 @@ public sealed class RouterCounters
     /// <summary>The time of the last role change, on <see cref="LinkClock"/>.</summary>
     public long ChangedAt { get; internal set; }
 
-    /// <summary>The counts of discarded advertisements, indexed by <see cref="VrrpDiscard"/> value.</summary>
+    /// <summary>The counts of discarded advertisements, indexed by <see cref="Protocol.VrrpDiscard"/> value.</summary>
     public ReadOnlySpan<long> Discarded => _discarded;
 
     internal void Discard(int reason) => _discarded[reason & (_discarded.Length - 1)]++;
