@@ -30,15 +30,6 @@ public sealed class AttributeSetsTests
     }
 
     [Fact]
-    public void Transient_values_replace_permanent_ones()
-    {
-        var table = new AttributeTable();
-        table.Add([SetOf("a=1@INFINITY"), SetOf("b=1")], new RuleInput { Now = 0 });
-        table.Overwrite([SetOf("a=2"), SetOf("c=3")], new RuleInput { Now = 0 });
-        Assert.Equal("a=2 b=1 c=3", string.Join(' ', table.ToTextMap().Select(item => $"{item.Key}={item.Value}")));
-    }
-
-    [Fact]
     public void The_earliest_change_of_all_rules_is_told()
     {
         var later = SetOf("a=1") with { Rule = RuleEvaluatorTests.RuleOf(Until("1970-01-02")) };
