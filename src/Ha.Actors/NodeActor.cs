@@ -10,7 +10,7 @@ namespace Ha.Actors;
 
 /// <summary>The external dependencies of a node's actors: real implementations on a host, fakes in a
 /// simulation.</summary>
-public sealed record NodeHands(
+public sealed record NodePorts(
     ReplicaConfig Config, IClusterLink Link, ILogStore Store, IResourceAgents Agents, IFenceAgents FenceAgents)
 {
     /// <summary>Receives each <see cref="ReplicaEvent"/> before the node's actors do.</summary>
@@ -28,7 +28,7 @@ public sealed record NodeHands(
     /// <summary>Returns true while the daemon is about to deliver alerts. A node that is shutting down waits for the
     /// delivery, because the next coordinator would send the alerts again. Becomes false soon, however the recipients
     /// behave.</summary>
-    public Func<bool> IsTelling { get; init; } = static () => false;
+    public Func<bool> IsSendingAlerts { get; init; } = static () => false;
 
     /// <summary>Cancels running operations when a simulated daemon ends. On a real host, running operations outlive the
     /// daemon.</summary>
@@ -39,24 +39,24 @@ public sealed record NodeHands(
 /// requests to them. If one of them fails, the whole daemon exits.</summary>
 public sealed class NodeActor : UntypedActor
 {
-    private readonly NodeHands _hands;
+    private readonly NodePorts _ports;
     private readonly IActorRef _replica;
     private readonly IActorRef _executor;
 
     /// <summary>Creates and starts all of the node's actors.</summary>
-    public NodeActor(NodeHands hands)
+    public NodeActor(NodePorts ports)
     {
-        _hands = hands;
+        _ports = ports;
 
         // Use locals in the Props expressions below. Akka reads captured locals directly, but would compile the
         // expression each time if a parameter were captured too.
-        var (given, incarnation) = (hands, hands.Config.Incarnation);
+        var (given, incarnation) = (ports, ports.Config.Incarnation);
         var replica = Context.ActorOf(Props.Create(() => new ReplicaActor(given)), "replica");
-        replica.Tell(new ReplicaMessage.Subscribe(), hands.Watcher);
+        replica.Tell(new ReplicaMessage.Subscribe(), ports.Watcher);
         Context.ActorOf(Props.Create(() => new CoordinatorActor(replica, incarnation)), "coordinator");
         var executor = Context.ActorOf(Props.Create(() => new ExecutorActor(replica, given)), "executor");
         Context.ActorOf(Props.Create(() => new FencerActor(replica, executor, given)), "fencer");
-        if (hands.Watchdog is { } watchdog)
+        if (ports.Watchdog is { } watchdog)
         {
             Context.ActorOf(Props.Create(() => new WatchdogActor(replica, given, watchdog)), "watchdog");
         }
@@ -85,7 +85,7 @@ public sealed class NodeActor : UntypedActor
     /// <inheritdoc/>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(fault =>
     {
-        _hands.Fail($"{Sender.Path.Name} failed: {fault.Message}");
+        _ports.Fail($"{Sender.Path.Name} failed: {fault.Message}");
         return Directive.Stop;
     });
 }

@@ -42,7 +42,7 @@ internal static class ApiLimits
 
     /// <summary>Maximum number of responses being built and sent at once, counted separately for root and for all other
     /// users. Each can hold the entire cluster state.</summary>
-    public const int MaxAnswersAtOnce = 16;
+    public const int MaxResponsesAtOnce = 16;
 
     /// <summary>Minimum transfer rate of a body, enforced after <see cref="SlownessGrace"/>.</summary>
     public const double MinBodyBytesPerSecond = 1024;
@@ -57,7 +57,7 @@ internal static class ApiLimits
     public static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Maximum duration of a long poll, after which the client repeats the request.</summary>
-    public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(25);
+    public static readonly TimeSpan MaxLongPoll = TimeSpan.FromSeconds(25);
 
     /// <summary>How long a change may take to be committed.</summary>
     public static readonly TimeSpan ChangeDeadline = TimeSpan.FromSeconds(20);

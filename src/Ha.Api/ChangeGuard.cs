@@ -63,7 +63,8 @@ internal static class ChangeGuard
         var disturbed = request.Allowed is { } allowed ? preview?.Disturbed(allowed) ?? [] : [];
         if (request.IsDryRun)
         {
-            return new GuardVerdict.DryRun(preview!.Reply, disturbed, ReachView.CannotBe(cib, change, now));
+            return new GuardVerdict.DryRun(
+                preview!.Reply, disturbed, FeasibilityView.WhyUnachievable(cib, change, now));
         }
 
         if (request.IsForced)
@@ -76,7 +77,7 @@ internal static class ChangeGuard
             return new GuardVerdict.Disturbs(disturbed);
         }
 
-        return ReachView.CannotBe(cib, change, now) is { } reason
+        return FeasibilityView.WhyUnachievable(cib, change, now) is { } reason
             ? new GuardVerdict.Unreachable(reason) : new GuardVerdict.Accepted();
     }
 }

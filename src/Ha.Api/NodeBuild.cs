@@ -45,7 +45,7 @@ internal static class NodeBuild
 
     /// <summary>Returns the change that publishes this node's version, or null if none is needed or possible at
     /// present.</summary>
-    public static CibChange? Due(ReplicaView view, string version) =>
+    public static CibChange? PendingAnnouncement(ReplicaView view, string version) =>
         view.IsActive && view.Cib.Status.Find(view.Self) is { IsProcessUp: true, Join: "member" } own && Of(own) != version
             ? new CibChange.SetAttribute(view.Self, Attribute, version, IsPermanent: false, "") : null;
 }

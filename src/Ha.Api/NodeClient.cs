@@ -11,13 +11,13 @@ namespace Ha.Api;
 /// <summary>The result of an API request to the local daemon.</summary>
 /// <param name="Value">The reply; null on error.</param>
 /// <param name="Error">The error; null on success.</param>
-internal sealed record Answer<T>(T? Value, ErrorReply? Error)
+internal sealed record ApiResult<T>(T? Value, ErrorReply? Error)
     where T : class;
 
 /// <summary>HTTP client for the local daemon's Unix socket, which is open to root and members of haclient.</summary>
 internal sealed class NodeClient : IDisposable
 {
-    private const string MayBeDone = "the change may or may not take effect; look again with ha status";
+    private const string OutcomeUnknown = "the change may or may not take effect; look again with ha status";
 
     private readonly HttpClient _http;
     private readonly string _socket;
@@ -44,12 +44,12 @@ internal sealed class NodeClient : IDisposable
             : (null, null, new ErrorReply { Code = ExitCode.Failed, Text = $"the node's state cannot be read: {bad}" });
     }
 
-    public Task<Answer<T>> Get<T>(string path, JsonTypeInfo<T> type, CancellationToken cancel)
+    public Task<ApiResult<T>> Get<T>(string path, JsonTypeInfo<T> type, CancellationToken cancel)
         where T : class =>
         Send(new HttpRequestMessage(HttpMethod.Get, path), type, cancel);
 
     /// <summary>Posts a binary body, such as an encoded change.</summary>
-    public Task<Answer<T>> Post<T>(string path, ReadOnlyMemory<byte> body, JsonTypeInfo<T> type,
+    public Task<ApiResult<T>> Post<T>(string path, ReadOnlyMemory<byte> body, JsonTypeInfo<T> type,
         CancellationToken cancel)
         where T : class
     {
@@ -60,7 +60,7 @@ internal sealed class NodeClient : IDisposable
 
     /// <summary>Forwards a proxied request.</summary>
     /// <returns>The streamed response, or an error.</returns>
-    public async Task<(HttpResponseMessage? Answer, ErrorReply? Error)> Pass(
+    public async Task<(HttpResponseMessage? Answer, ErrorReply? Error)> Forward(
         HttpRequestMessage request, CancellationToken cancel)
     {
         try
@@ -75,7 +75,7 @@ internal sealed class NodeClient : IDisposable
 
     public void Dispose() => _http.Dispose();
 
-    private async Task<Answer<T>> Send<T>(HttpRequestMessage request, JsonTypeInfo<T> type, CancellationToken cancel)
+    private async Task<ApiResult<T>> Send<T>(HttpRequestMessage request, JsonTypeInfo<T> type, CancellationToken cancel)
         where T : class
     {
         try
@@ -83,16 +83,16 @@ internal sealed class NodeClient : IDisposable
             using var response = await _http.SendAsync(request, cancel);
             var body = await response.Content.ReadAsByteArrayAsync(cancel);
             return response.StatusCode == HttpStatusCode.OK
-                ? new Answer<T>(JsonSerializer.Deserialize(body, type), null)
-                : new Answer<T>(null, ErrorOf(request, response.StatusCode, body));
+                ? new ApiResult<T>(JsonSerializer.Deserialize(body, type), null)
+                : new ApiResult<T>(null, ErrorOf(request, response.StatusCode, body));
         }
         catch (HttpRequestException e)
         {
-            return new Answer<T>(null, Unreachable(request, e));
+            return new ApiResult<T>(null, Unreachable(request, e));
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            return new Answer<T>(null, new ErrorReply
+            return new ApiResult<T>(null, new ErrorReply
             {
                 Code = ExitCode.TimedOut,
                 Text = $"the node did not answer within {_timeout.TotalSeconds:0.#} s; a longer wait: --timeout 60s",
@@ -100,14 +100,14 @@ internal sealed class NodeClient : IDisposable
         }
         catch (JsonException e)
         {
-            return new Answer<T>(null, new ErrorReply { Code = ExitCode.Failed, Text = $"the node's answer makes no sense: {e.Message}" });
+            return new ApiResult<T>(null, new ErrorReply { Code = ExitCode.Failed, Text = $"the node's answer makes no sense: {e.Message}" });
         }
     }
 
     // If the connection fails after a POST was sent, the change's outcome is unknown. If it could not be established,
     // the change did not happen.
     private ErrorReply Unreachable(HttpRequestMessage request, HttpRequestException e) =>
-        e.InnerException is StrangerException stranger
+        e.InnerException is UntrustedServerException stranger
             ? new ErrorReply { Code = ExitCode.NotPermitted, Text = stranger.Message } :
         e.InnerException is SocketException { SocketErrorCode: SocketError.AccessDenied }
             ? new ErrorReply
@@ -119,7 +119,7 @@ internal sealed class NodeClient : IDisposable
             ? new ErrorReply
             {
                 Code = ExitCode.TimedOut,
-                Text = $"the node went away before it answered: {MayBeDone}",
+                Text = $"the node went away before it answered: {OutcomeUnknown}",
             }
             : e.HttpRequestError is HttpRequestError.ResponseEnded or HttpRequestError.InvalidResponse
             ? new ErrorReply
@@ -137,7 +137,7 @@ internal sealed class NodeClient : IDisposable
     {
         if (request.Method == HttpMethod.Post && status == HttpStatusCode.InternalServerError)
         {
-            return new ErrorReply { Code = ExitCode.TimedOut, Text = $"the node failed: {MayBeDone}" };
+            return new ErrorReply { Code = ExitCode.TimedOut, Text = $"the node failed: {OutcomeUnknown}" };
         }
 
         try
@@ -162,7 +162,7 @@ internal sealed class NodeClient : IDisposable
             if (PeerCredentials.Of(socket) is { UserId: not 0 } peer && peer.UserId != PeerCredentials.OwnUserId)
             {
                 // An untrusted user who created this socket could read the request and forge the response.
-                throw new StrangerException($"{_socket} is answered by user {peer.UserId}, not by root: nothing was sent");
+                throw new UntrustedServerException($"{_socket} is answered by user {peer.UserId}, not by root: nothing was sent");
             }
 
             return new NetworkStream(socket, ownsSocket: true);
@@ -175,5 +175,5 @@ internal sealed class NodeClient : IDisposable
     }
 
     /// <summary>Thrown if the process listening on the socket belongs to neither root nor the current user.</summary>
-    private sealed class StrangerException(string message) : IOException(message);
+    private sealed class UntrustedServerException(string message) : IOException(message);
 }

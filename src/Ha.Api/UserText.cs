@@ -12,6 +12,6 @@ internal static class UserText
     /// <summary>Escapes and truncates untrusted text so that it is safe for a terminal or log line.</summary>
     public static string Printable(string text) =>
         string.Concat(text.Take(MaxNameLength).Select(letter =>
-            PlainText.IsHidden(letter) ? $"\\u{(int)letter:x4}" : letter.ToString()))
+            PlainText.IsUnsafe(letter) ? $"\\u{(int)letter:x4}" : letter.ToString()))
         + (text.Length > MaxNameLength ? "..." : "");
 }

@@ -44,10 +44,10 @@ internal static class Arguments
         {
             if (result.Tokens.Count > 0 && !IsName(result.Tokens[0].Value))
             {
-                result.AddError($"{name}: {NoName(result.Tokens[0].Value)}");
+                result.AddError($"{name}: {InvalidNameMessage(result.Tokens[0].Value)}");
             }
         });
-        option.CompletionSources.Add(ClusterNames.For(name));
+        option.CompletionSources.Add(NameCompletion.For(name));
         return option;
     }
 
@@ -62,10 +62,10 @@ internal static class Arguments
         {
             foreach (var token in result.Tokens.Where(token => !IsName(token.Value)))
             {
-                result.AddError(NoName(token.Value));
+                result.AddError(InvalidNameMessage(token.Value));
             }
         });
-        argument.CompletionSources.Add(ClusterNames.For(name));
+        argument.CompletionSources.Add(NameCompletion.For(name));
         return argument;
     }
 
@@ -77,10 +77,10 @@ internal static class Arguments
         {
             foreach (var token in result.Tokens.Where(token => !IsName(token.Value)))
             {
-                result.AddError(NoName(token.Value));
+                result.AddError(InvalidNameMessage(token.Value));
             }
         });
-        argument.CompletionSources.Add(ClusterNames.For(name));
+        argument.CompletionSources.Add(NameCompletion.For(name));
         return argument;
     }
 
@@ -113,7 +113,7 @@ internal static class Arguments
         };
     }
 
-    private static string NoName(string text) =>
+    private static string InvalidNameMessage(string text) =>
         $"'{UserText.Printable(text)}' cannot be a name: letters, digits, '_', '-', '.' and ':', at most {UserText.MaxNameLength}";
 
     // Uses the configuration file's rule, so every configured name can be typed on the command line.

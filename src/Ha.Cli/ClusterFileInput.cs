@@ -11,7 +11,7 @@ namespace Ha.Cli;
 /// <param name="Error">Why the file cannot be read; empty on success.</param>
 internal sealed record ClusterFileInput(ClusterFile? File, string Text, string Error)
 {
-    private const string DropInFolder = "conf.d";
+    private const string DropInDirectory = "conf.d";
 
     /// <summary>Reads a configuration file.</summary>
     /// <param name="path">The file's path, or "-" for standard input, which supports neither drop-ins nor
@@ -32,26 +32,26 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
             if (path == "-")
             {
                 using var input = Console.OpenStandardInput();
-                var bytes = Bounded(input, "the standard input", HoconDocument.MaxBytes);
+                var bytes = ReadBounded(input, "the standard input", HoconDocument.MaxBytes);
                 return Of([("stdin", bytes)], new NoHoconFiles(), environment, agents);
             }
 
             var full = Path.GetFullPath(path);
-            if (Look(full, Directory.Exists))
+            if (WithTimeout(full, Directory.Exists))
             {
                 return Unreadable($"{path} is a folder; write the path of the file in it");
             }
 
             var folder = Path.GetDirectoryName(full)!;
             var parts = new List<(string, byte[])> { (Path.GetFileName(full), Bytes(full)) };
-            parts.AddRange(Look(Path.Combine(folder, DropInFolder), DropIns)
-                .Select(item => ($"{DropInFolder}/{Path.GetFileName(item)}", DropIn(item))));
+            parts.AddRange(WithTimeout(Path.Combine(folder, DropInDirectory), DropIns)
+                .Select(item => ($"{DropInDirectory}/{Path.GetFileName(item)}", DropIn(item))));
 
-            var files = new FolderHoconFiles(folder);
+            var files = new DirectoryHoconFiles(folder);
             var read = Of(parts, files, environment, agents);
-            var open = parts.Select(part => part.Item1).Where(name => IsOpenToAll(Path.Combine(folder, name)))
-                .Concat(files.OpenToAll);
-            IReadOnlyList<Diagnostic> all = [.. read.File!.Diagnostics, .. open.Select(Open)];
+            var open = parts.Select(part => part.Item1).Where(name => IsWorldWritable(Path.Combine(folder, name)))
+                .Concat(files.WorldWritable);
+            IReadOnlyList<Diagnostic> all = [.. read.File!.Diagnostics, .. open.Select(WorldWritableWarning)];
             return read with { File = read.File with { Diagnostics = all } };
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
@@ -86,15 +86,15 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
     private static ClusterFileInput Of(
         IReadOnlyList<(string File, byte[] Bytes)> parts, IHoconFiles files, HoconEnvironment environment,
         AgentCatalog agents) =>
-        new(ClusterFileReader.Read(parts, files, environment, agents.FileRules), MarkedText.Of(parts[0].Bytes), "");
+        new(ClusterFileReader.Read(parts, files, environment, agents.FileRules), BomText.Of(parts[0].Bytes), "");
 
     private static ClusterFileInput Unreadable(string error) => new(null, "", error);
 
     // Anyone who can write the configuration controls what runs as root.
-    private static bool IsOpenToAll(string path) =>
-        FileFacts.Of(path) is { Kind: FileKind.File } facts && (facts.Mode & UnixFileMode.OtherWrite) != 0;
+    private static bool IsWorldWritable(string path) =>
+        FileStat.Of(path) is { Kind: FileKind.File } facts && (facts.Mode & UnixFileMode.OtherWrite) != 0;
 
-    private static Diagnostic Open(string name) => new(
+    private static Diagnostic WorldWritableWarning(string name) => new(
         Severity.Warning, "HA1108", new Position(name, 1, 1), $"everybody on this host can change {name}", $"chmod o-w {name}")
     {
         IsPrivate = true,
@@ -112,21 +112,22 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
 
     // A pipe that the user named explicitly is read without a timeout, because its writer may be slow.
     private static byte[] Bytes(string path) =>
-        Look(path, FileFacts.Behind) is { Kind: not FileKind.File } ? Whole(path) : Look(path, Whole);
+        WithTimeout(path, FileStat.OfTarget) is { Kind: not FileKind.File } ? ReadAll(path) : WithTimeout(
+            path, ReadAll);
 
-    private static byte[] Whole(string path)
+    private static byte[] ReadAll(string path)
     {
         using var stream = System.IO.File.OpenRead(path);
-        return Bounded(stream, path, HoconDocument.MaxBytes);
+        return ReadBounded(stream, path, HoconDocument.MaxBytes);
     }
 
-    private static T Look<T>(string path, Func<string, T> look) =>
-        TimedLook.Try(path, () => look(path), out var seen) ? seen : throw new IOException($"{path} {TimedLook.NoAnswer}");
+    private static T WithTimeout<T>(string path, Func<string, T> look) =>
+        StatWithTimeout.Try(path, () => look(path), out var seen) ? seen : throw new IOException($"{path} {StatWithTimeout.NoAnswer}");
 
     /// <summary>Reads a stream up to a size limit. Works for devices and pipes, whose length is not known in
     /// advance.</summary>
     /// <exception cref="IOException">The stream is longer than <paramref name="most"/> bytes.</exception>
-    public static byte[] Bounded(Stream stream, string name, long most)
+    public static byte[] ReadBounded(Stream stream, string name, long most)
     {
         using var bytes = new MemoryStream();
         var buffer = new byte[81_920];

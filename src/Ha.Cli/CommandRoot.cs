@@ -69,12 +69,12 @@ internal sealed class CommandRoot : RootCommand
             Root = (CommandRoot)parsed.RootCommandResult.Command,
             Json = json,
             Quiet = parsed.GetValue(s_quiet),
-            Color = parsed.InvocationConfiguration is AnsweredCall answered
+            Color = parsed.InvocationConfiguration is InProcessInvocation answered
                 ? answered.MayColor && !json && !parsed.GetValue(s_noColor)
                 : MayColor(
                     json || parsed.GetValue(s_noColor), Console.IsOutputRedirected,
                     Environment.GetEnvironmentVariable("NO_COLOR"), Environment.GetEnvironmentVariable("TERM")),
-            Interactive = parsed.InvocationConfiguration is not AnsweredCall && !Console.IsInputRedirected
+            Interactive = parsed.InvocationConfiguration is not InProcessInvocation && !Console.IsInputRedirected
                 && !Console.IsErrorRedirected,
             Timeout = Cli.Arguments.Duration(parsed.GetValue(s_timeout)),
             Out = parsed.InvocationConfiguration.Output,

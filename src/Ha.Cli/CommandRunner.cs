@@ -38,7 +38,7 @@ internal static class CommandRunner
     }
 
     /// <summary>Runs a client's command line inside the daemon.</summary>
-    public static async Task<int> Answer(CommandRoot root, string[] args, AnsweredCall call)
+    public static async Task<int> Answer(CommandRoot root, string[] args, InProcessInvocation call)
     {
         ParseResult parsed;
         lock (root)
@@ -59,7 +59,7 @@ internal static class CommandRunner
 
     private static int Refuse(ParseResult parsed, string[] args, TextWriter output, TextWriter error)
     {
-        var lines = Mistakes.Of(parsed);
+        var lines = UsageErrors.Of(parsed);
         if (args.Contains("--json"))
         {
             var reply = new ErrorReply { Code = ExitCode.Usage, Text = string.Join('\n', lines) };

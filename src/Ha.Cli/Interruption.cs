@@ -3,10 +3,10 @@ using System.Runtime.InteropServices;
 namespace Ha.Cli;
 
 /// <summary>Handles Ctrl-C and SIGTERM for cancelable commands. The first signal requests cancellation. A second
-/// signal, or the expiry of <see cref="s_patience"/>, exits the process immediately.</summary>
+/// signal, or the expiry of <see cref="s_gracePeriod"/>, exits the process immediately.</summary>
 internal sealed class Interruption : IDisposable
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_gracePeriod = TimeSpan.FromSeconds(2);
 
     private readonly CancellationTokenSource _source = new();
     private readonly PosixSignalRegistration _interrupt;
@@ -16,8 +16,8 @@ internal sealed class Interruption : IDisposable
     /// <summary>Registers the signal handlers.</summary>
     public Interruption()
     {
-        _interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, context => Take(context, 128 + 2));
-        _terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, context => Take(context, 128 + 15));
+        _interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, context => OnSignal(context, 128 + 2));
+        _terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, context => OnSignal(context, 128 + 15));
     }
 
     /// <summary>Canceled by the first signal.</summary>
@@ -32,7 +32,7 @@ internal sealed class Interruption : IDisposable
         _source.Dispose();
     }
 
-    private void Take(PosixSignalContext context, int code)
+    private void OnSignal(PosixSignalContext context, int code)
     {
         context.Cancel = true;
         if (_source.IsCancellationRequested)
@@ -40,7 +40,7 @@ internal sealed class Interruption : IDisposable
             Environment.Exit(code);
         }
 
-        _limit = new Timer(_ => Environment.Exit(code), null, s_patience, Timeout.InfiniteTimeSpan);
+        _limit = new Timer(_ => Environment.Exit(code), null, s_gracePeriod, Timeout.InfiniteTimeSpan);
         try
         {
             _source.Cancel();

@@ -50,7 +50,7 @@ internal sealed record Invocation
     public NodeClient ConnectForChange() => new(Socket, Timeout ?? s_changeTimeout);
 
     /// <summary>Creates a client with a timeout suitable for long polling.</summary>
-    public NodeClient ConnectForWait() => new(Socket, ApiLimits.LongestWait + s_answerTimeout);
+    public NodeClient ConnectForWait() => new(Socket, ApiLimits.MaxLongPoll + s_answerTimeout);
 
     /// <summary>Prints a reply as JSON if requested, and otherwise as text with terminal control characters
     /// neutralized.</summary>

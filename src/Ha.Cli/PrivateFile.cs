@@ -5,7 +5,7 @@ namespace Ha.Cli;
 /// <summary>Writes files that only their owner may read, such as a configuration with passwords.</summary>
 internal static class PrivateFile
 {
-    private const UnixFileMode Own = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     /// <summary>Atomically replaces a file with the given text. The result has mode 0600, regardless of the previous
     /// file's mode.</summary>
@@ -36,7 +36,7 @@ internal static class PrivateFile
                 {
                     Mode = FileMode.CreateNew,
                     Access = FileAccess.Write,
-                    UnixCreateMode = Own,
+                    UnixCreateMode = OwnerOnly,
                 }))
                 {
                     file.Write(bytes);

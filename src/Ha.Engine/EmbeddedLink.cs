@@ -17,7 +17,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
 {
     // The input queue length at which local sends are refused with TryAgain. Network input is always queued, because
     // pushing back on TCP would only lose it later.
-    private const int MostWaiting = 1024;
+    private const int MaxQueuedInputs = 1024;
 
     // How often the files are polled, both to retry after an error and to detect a changed node list.
     private static readonly TimeSpan s_fileInterval = TimeSpan.FromSeconds(1);
@@ -36,12 +36,12 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
     private NodeList _list = new();
     private TlsMesh? _mesh;
     private ClusterMembership? _membership;
-    private TimeSpan _lookedAt;
+    private TimeSpan _polledAt;
     private long _stamp;
 
     /// <summary>Receives warnings for the administrator, such as a node with the wrong key or an unauthenticated
     /// connection.</summary>
-    public Action<string> OnTrouble { get; set; } = static _ => { };
+    public Action<string> OnWarning { get; set; } = static _ => { };
 
     /// <summary>Receives a description of each new membership.</summary>
     public Action<string> OnView { get; set; } = static _ => { };
@@ -85,7 +85,8 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
             return SendOutcome.Lost;
         }
 
-        return _canSend && Add(new ViewInput.Multicast(message), MostWaiting) ? SendOutcome.Sent : SendOutcome.TryAgain;
+        return _canSend && Add(new ViewInput.Multicast(message), MaxQueuedInputs)
+            ? SendOutcome.Sent : SendOutcome.TryAgain;
     }
 
     private bool Add(ViewInput input, int most)
@@ -151,13 +152,14 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
 
         // Use a random process ID, so that peers treat each start of the engine as a new member.
         var member = new LinkMember(own.Id, BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)));
-        Know(list);
-        _mesh = new TlsMesh(MeshOf(member, key), new Ears(this));
+        SetNodeList(list);
+        _mesh = new TlsMesh(MeshOf(member, key), new MeshEventHandler(this));
         try
         {
             _mesh.Start();
             _membership = new ClusterMembership(
-                member, NumbersOf(list), Tell, members => Add(new ViewInput.MembersKnown(members), int.MaxValue));
+                member, NumbersOf(list), SendMembership,
+                members => Add(new ViewInput.MembersKnown(members), int.MaxValue));
             return Work(member, key);
         }
         catch (SocketException e)
@@ -178,19 +180,19 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         var state = ViewMachine.Start(member, _list.LinkNodes, Now);
         _onEvent(new LinkEvent.Connected(member, self, _list.LinkNodes, _list.Nodes.Count == 2));
         _isConnected = true;
-        HandOn(_list.Nodes);
+        SendNodeList(_list.Nodes);
         state = Step(state, new ViewInput.TimePassed());
         while (!_isStopping)
         {
             var known = _list;
-            Look();
-            foreach (var input in Take())
+            PollNodeList();
+            foreach (var input in TakeInputs())
             {
                 // The view may have broken since a multicast was accepted. Drop the message then; the next view starts
                 // a new epoch anyway.
                 state = input switch
                 {
-                    ViewInput.Received { Message: EngineMessage.Nodes nodes } => Learn(state, nodes.List),
+                    ViewInput.Received { Message: EngineMessage.Nodes nodes } => OnNodeList(state, nodes.List),
                     ViewInput.Multicast when !state.CanSend => state,
                     _ => Step(state, input),
                 };
@@ -199,19 +201,19 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
             _taken.Clear();
             if (!ReferenceEquals(known, _list))
             {
-                HandOn(known.Nodes);
+                SendNodeList(known.Nodes);
                 if (_list.Nodes.All(node => node.Id != member.NodeId) || _list.Port != known.Port)
                 {
                     return _list.Port == known.Port ? $"'{self}' was removed from the cluster" : "the engine's port is another one now";
                 }
 
                 _mesh!.Change(MeshOf(member, key));
-                HandOn(_list.Nodes);
-                _membership!.Know(NumbersOf(_list));
+                SendNodeList(_list.Nodes);
+                _membership!.SetNodes(NumbersOf(_list));
                 state = Step(state, new ViewInput.NodesChanged(_list.LinkNodes));
             }
 
-            var due = ViewMachine.DueAt(_list.Patience, state) - Now;
+            var due = ViewMachine.DueAt(_list.Timeouts, state) - Now;
             if (due <= TimeSpan.Zero)
             {
                 state = Step(state, new ViewInput.TimePassed());
@@ -226,7 +228,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         return "stopped";
     }
 
-    private Queue<ViewInput> Take()
+    private Queue<ViewInput> TakeInputs()
     {
         lock (_gate)
         {
@@ -238,7 +240,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
 
     private ViewState Step(ViewState state, ViewInput input)
     {
-        var (next, effects) = ViewMachine.Step(_list.Patience, state, input, Now);
+        var (next, effects) = ViewMachine.Step(_list.Timeouts, state, input, Now);
         _canSend = next.CanSend;
         (EngineMessage? Message, byte[] Bytes) encoded = (null, []);
         foreach (var effect in effects)
@@ -251,10 +253,10 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
                         ? encoded : (send.Message, EngineCodec.Encode(send.Message));
                     _mesh!.Send(send.To, send.Message, encoded.Bytes);
                     break;
-                case ViewEffect.Ask ask:
-                    _mesh!.Ask(ask.Node);
+                case ViewEffect.ProbeHost ask:
+                    _mesh!.ProbeHost(ask.Node);
                     break;
-                case ViewEffect.Tell tell:
+                case ViewEffect.Publish tell:
                     _onEvent(tell.Event);
                     if (tell.Event is LinkEvent.RingChanged)
                     {
@@ -272,7 +274,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
 
     // Sends a membership message to one daemon, or to all nodes if the destination is null. May be called from any
     // thread.
-    private bool Tell(LinkMember? to, EngineMessage message)
+    private bool SendMembership(LinkMember? to, EngineMessage message)
     {
         var bytes = EngineCodec.Encode(message);
         return to is { } program
@@ -291,14 +293,14 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
     }
 
     // Reloads the node list if an administrator or a command has changed its file.
-    private void Look()
+    private void PollNodeList()
     {
-        if (Now - _lookedAt < s_fileInterval)
+        if (Now - _polledAt < s_fileInterval)
         {
             return;
         }
 
-        _lookedAt = Now;
+        _polledAt = Now;
         var stamp = files.Stamp;
         if (stamp == _stamp)
         {
@@ -308,46 +310,46 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         _stamp = stamp;
         if (files.ReadNodes(out var error) is not { } list)
         {
-            OnTrouble($"{error}; the nodes stay as they were");
+            OnWarning($"{error}; the nodes stay as they were");
         }
         else if (list.Revision > _list.Revision)
         {
-            Know(list);
+            SetNodeList(list);
         }
         else if (list != _list)
         {
-            OnTrouble("the file of the nodes was changed without a higher revision: the nodes stay as they were");
+            OnWarning("the file of the nodes was changed without a higher revision: the nodes stay as they were");
         }
     }
 
-    private ViewState Learn(ViewState state, NodeList list)
+    private ViewState OnNodeList(ViewState state, NodeList list)
     {
         if (list.Revision > _list.Revision)
         {
             var error = files.WriteNodes(list);
             if (error.Length > 0)
             {
-                OnTrouble($"the new list of nodes cannot be kept: {error}");
+                OnWarning($"the new list of nodes cannot be kept: {error}");
             }
 
             _stamp = files.Stamp;
-            Know(list);
+            SetNodeList(list);
         }
 
         return state;
     }
 
-    private void Know(NodeList list)
+    private void SetNodeList(NodeList list)
     {
         _list = list;
         _addresses = [.. list.Nodes.SelectMany(node => node.Addresses)];
     }
 
-    private void HandOn(ValueList<EngineNode> nodes)
+    private void SendNodeList(ValueList<EngineNode> nodes)
     {
         var message = new EngineMessage.Nodes(_list);
         var bytes = EngineCodec.Encode(message);
-        _mesh!.Farewell = bytes;
+        _mesh!.RemovalNotice = bytes;
         foreach (var node in nodes)
         {
             _mesh.Send(node.Id, message, bytes);
@@ -355,20 +357,20 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
     }
 
     private MeshSettings MeshOf(LinkMember member, ClusterKey key) => new(
-        member, key, _list.DoorsOf(_list.Nodes.First(node => node.Id == member.NodeId)),
+        member, key, _list.EndpointsOf(_list.Nodes.First(node => node.Id == member.NodeId)),
         _list.Nodes.Where(node => node.Id != member.NodeId)
-            .Select(node => new MeshPeer(node.Id, _list.DoorsOf(node))).ToValueList(),
+            .Select(node => new MeshPeer(node.Id, _list.EndpointsOf(node))).ToValueList(),
         _list.LostAfter, files);
 
-    private sealed class Ears(EmbeddedLink link) : IMeshEvents
+    private sealed class MeshEventHandler(EmbeddedLink link) : IMeshEvents
     {
         public void OnMessage(LinkMember from, ReadOnlyMemory<byte> message)
         {
             if (EngineCodec.TryDecode(message.Span, out var read, out var error))
             {
-                if (read is EngineMessage.Belongs or EngineMessage.Carried)
+                if (read is EngineMessage.JoinAnnouncement or EngineMessage.AkkaFrame)
                 {
-                    link._membership?.Take(from, read);
+                    link._membership?.OnMessage(from, read);
                     return;
                 }
 
@@ -376,19 +378,19 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
             }
             else
             {
-                link.OnTrouble($"node {from.NodeId} sent what is no message ({error}); install the same version of ha on all hosts");
+                link.OnWarning($"node {from.NodeId} sent what is no message ({error}); install the same version of ha on all hosts");
             }
         }
 
-        public void OnAnswer(uint node, bool isEmpty) =>
+        public void OnHostAnswered(uint node, bool isEmpty) =>
             link.Add(new ViewInput.HostAnswered(node, isEmpty), int.MaxValue);
 
-        public void OnEnded(LinkMember program)
+        public void OnPeerExited(LinkMember program)
         {
-            link._membership?.End(program);
-            link.Add(new ViewInput.ProgramEnded(program), int.MaxValue);
+            link._membership?.OnPeerExited(program);
+            link.Add(new ViewInput.DaemonExited(program), int.MaxValue);
         }
 
-        public void OnTrouble(string text) => link.OnTrouble(text);
+        public void OnWarning(string text) => link.OnWarning(text);
     }
 }

@@ -14,10 +14,10 @@ public sealed record NodeList
     public const int DefaultPort = 5490;
 
     /// <summary>The maximum number of nodes in a cluster.</summary>
-    public const int MostNodes = 32;
+    public const int MaxNodes = 32;
 
     /// <summary>The maximum number of networks, and so of addresses per node.</summary>
-    public const int MostNetworks = 4;
+    public const int MaxNetworks = 4;
 
     /// <summary>The revision of the list. The highest revision wins.</summary>
     public long Revision { get; init; } = 1;
@@ -37,12 +37,12 @@ public sealed record NodeList
     /// <summary>The nodes of the cluster.</summary>
     public ValueList<EngineNode> Nodes { get; init; } = [];
 
-    internal ViewConfig Patience => new(Heartbeat, LostAfter);
+    internal ViewConfig Timeouts => new(Heartbeat, LostAfter);
 
     internal ValueList<LinkNode> LinkNodes =>
         Nodes.Select(node => new LinkNode(node.Id, node.Name, node.Votes)).OrderBy(node => node.NodeId).ToValueList();
 
-    internal ValueList<IPEndPoint> DoorsOf(EngineNode node) =>
+    internal ValueList<IPEndPoint> EndpointsOf(EngineNode node) =>
         node.Addresses.Select(address => new IPEndPoint(address, Port)).ToValueList();
 }
 

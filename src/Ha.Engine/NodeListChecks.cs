@@ -10,36 +10,37 @@ public static class NodeListChecks
     private static readonly TimeSpan s_longestSilence = TimeSpan.FromMinutes(1);
 
     /// <summary>Returns the first error in a node list, or an empty string if it is valid.</summary>
-    public static string Mistake(NodeList list)
+    public static string FirstError(NodeList list)
     {
         var nodes = list.Nodes;
         var addresses = nodes.SelectMany(node => node.Addresses).ToList();
         return list switch
         {
             _ when nodes.IsEmpty => "there is no node in it",
-            _ when nodes.Count > NodeList.MostNodes => $"{nodes.Count} nodes; {NodeList.MostNodes} at most are taken",
+            _ when nodes.Count > NodeList.MaxNodes => $"{nodes.Count} nodes; {NodeList.MaxNodes} at most are taken",
             { Port: < 1 or > ushort.MaxValue } => $"port {list.Port} is none: write one from 1 to {ushort.MaxValue}",
             _ when list.Heartbeat < s_shortestHeartbeat => "heartbeat is shorter than 50ms: a busy host would count as lost",
             _ when list.LostAfter < list.Heartbeat * 3 || list.LostAfter > s_longestSilence =>
                 "lost-after must be three heartbeats at least, and a minute at most",
-            _ when Twice(nodes.Select(node => node.Name)) is { } name => $"'{name}' is there twice",
-            _ when Twice(nodes.Select(node => $"{node.Id}")) is { } id => $"two nodes have the id {id}",
+            _ when FirstDuplicate(nodes.Select(node => node.Name)) is { } name => $"'{name}' is there twice",
+            _ when FirstDuplicate(nodes.Select(node => $"{node.Id}")) is { } id => $"two nodes have the id {id}",
             _ when nodes.Any(node => node.Id == 0) => "a node has the id 0: ids begin with 1",
             _ when nodes.Any(node => node.Id > list.LastId) => "last-id is lower than a node's id",
             _ when nodes.All(node => node.Votes == 0) => "no node has a vote",
             _ when nodes.FirstOrDefault(node => node.Votes is < 0 or > 255) is { } node => $"'{node.Name}' has {node.Votes} votes; 0 to 255 are possible",
-            _ when nodes.FirstOrDefault(node => node.Addresses.Count is 0 or > NodeList.MostNetworks) is { } node =>
-                $"'{node.Name}' has {node.Addresses.Count} addresses; write one for each network, {NodeList.MostNetworks} at most",
-            _ when Twice(addresses.Select(address => address.ToString())) is { } address => $"{address} is there twice",
-            _ when addresses.FirstOrDefault(IsNobodys) is { } address => $"{address} is no address of a host",
+            _ when nodes.FirstOrDefault(node => node.Addresses.Count is 0 or > NodeList.MaxNetworks) is { } node =>
+                $"'{node.Name}' has {node.Addresses.Count} addresses; write one for each network, {NodeList.MaxNetworks} at most",
+            _ when FirstDuplicate(addresses.Select(address => address.ToString())) is { } address => $"{address} is there twice",
+            _ when addresses.FirstOrDefault(IsNotUnicast) is { } address => $"{address} is no address of a host",
             _ => "",
         };
     }
 
-    private static string? Twice(IEnumerable<string> texts) => texts.GroupBy(text => text, StringComparer.Ordinal)
+    private static string? FirstDuplicate(IEnumerable<string> texts) =>
+        texts.GroupBy(text => text, StringComparer.Ordinal)
         .FirstOrDefault(group => group.Skip(1).Any())?.Key;
 
-    private static bool IsNobodys(IPAddress address) =>
+    private static bool IsNotUnicast(IPAddress address) =>
         address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any) || address.Equals(IPAddress.Broadcast)
         || address.IsIPv6Multicast
         || (address.AddressFamily == AddressFamily.InterNetwork && address.GetAddressBytes()[0] is >= 224 and < 240);

@@ -17,28 +17,28 @@ internal static class FrontCommand
     /// <summary>Runs the command and returns its exit status.</summary>
     public static int Run(string[] words)
     {
-        var name = WholeProgram.CalledAs();
+        var name = FullProgram.CalledAs();
         if (name is not ("ha" or "ha-front"))
         {
             // CIB_file names a file of the caller, which the daemon must not access on the caller's behalf.
             if (Environment.GetEnvironmentVariable("CIB_file") is { Length: > 0 })
             {
-                return WholeProgram.Become(name, words);
+                return FullProgram.Exec(name, words);
             }
 
             var resource = Environment.GetEnvironmentVariable("OCF_RESOURCE_INSTANCE") ?? "";
-            return Hand(name, "/v1/tool", [name, resource, .. words], words, s_toolTimeout);
+            return Forward(name, "/v1/tool", [name, resource, .. words], words, s_toolTimeout);
         }
 
         // With HA_SOCKET set (a custom socket or a per-user daemon), run the full program, which verifies who is
         // listening on the socket.
         return words is ["status" or "why" or "events", ..] or [['[', ..], _]
             && Environment.GetEnvironmentVariable("HA_SOCKET") is null or ""
-            ? Hand("ha", "/v1/command", [MayColor() ? "color" : "", .. words], words, s_timeout)
-            : WholeProgram.Become("ha", words);
+            ? Forward("ha", "/v1/command", [MayColor() ? "color" : "", .. words], words, s_timeout)
+            : FullProgram.Exec("ha", words);
     }
 
-    private static int Hand(string name, string path, string[] body, string[] words, TimeSpan timeout)
+    private static int Forward(string name, string path, string[] body, string[] words, TimeSpan timeout)
     {
         var socket = Environment.GetEnvironmentVariable("HA_SOCKET") is { Length: > 0 } given ? given : DefaultSocket;
         var answer = NodeCall.Post(socket, path, string.Join('\0', body), timeout, out var isLate);
@@ -55,7 +55,7 @@ internal static class FrontCommand
             || !int.TryParse(second, NumberStyles.None, CultureInfo.InvariantCulture, out var length)
             || length > answer.Length - end - 1)
         {
-            return WholeProgram.Become(name, words);
+            return FullProgram.Exec(name, words);
         }
 
         Write(Console.OpenStandardOutput(), answer.Slice(end + 1, length));

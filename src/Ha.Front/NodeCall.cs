@@ -7,18 +7,18 @@ namespace Ha.Front;
 /// <summary>A minimal HTTP client for one request to the local daemon's Unix socket.</summary>
 internal static class NodeCall
 {
-    private const int MostBytes = 64 * 1024 * 1024;
+    private const int MaxBytes = 64 * 1024 * 1024;
 
     /// <summary>Sends a POST request and returns the response body.</summary>
     /// <param name="path">The path of the daemon's socket.</param>
     /// <param name="route">The URL path.</param>
     /// <param name="text">The request body.</param>
     /// <param name="timeout">The timeout for each send and receive.</param>
-    /// <param name="isLate">Set to true if the timeout expired.</param>
+    /// <param name="timedOut">Set to true if the timeout expired.</param>
     /// <returns>Empty if the daemon is unreachable or the status is not 200.</returns>
-    public static ReadOnlySpan<byte> Post(string path, string route, string text, TimeSpan timeout, out bool isLate)
+    public static ReadOnlySpan<byte> Post(string path, string route, string text, TimeSpan timeout, out bool timedOut)
     {
-        isLate = false;
+        timedOut = false;
         var body = Encoding.UTF8.GetBytes(text);
         var head = string.Create(
             CultureInfo.InvariantCulture, $"POST {route} HTTP/1.0\r\nContent-Length: {body.Length}\r\n\r\n");
@@ -32,7 +32,7 @@ internal static class NodeCall
         }
         catch (SocketException e) when (e.SocketErrorCode is SocketError.TimedOut or SocketError.WouldBlock)
         {
-            isLate = true;
+            timedOut = true;
             return [];
         }
         catch (Exception e) when (e is SocketException or ArgumentException)
@@ -50,7 +50,7 @@ internal static class NodeCall
             length += read;
             if (length == answer.Length)
             {
-                if (length >= MostBytes)
+                if (length >= MaxBytes)
                 {
                     return [];
                 }

@@ -30,7 +30,7 @@ internal abstract class HistoryDatabase
     /// <param name="password">The password for the server.</param>
     public static HistoryDatabase Of(string path, HistoryServer? server, string password) => server switch
     {
-        null => new InFile(path),
+        null => new InSqlite(path),
         { IsPostgres: true } => new InPostgres(server, password),
         _ => new InMariaDb(server, password),
     };
@@ -48,7 +48,7 @@ internal abstract class HistoryDatabase
     public virtual string Prepare() => "";
 
     /// <summary>True if the exception means that the database is corrupt.</summary>
-    public virtual bool IsDamage(DbException failure) => false;
+    public virtual bool IsCorruption(DbException failure) => false;
 
     /// <summary>Renames the stored streams so that new ones can start.</summary>
     /// <returns>The name under which the old data is kept.</returns>
@@ -104,7 +104,7 @@ internal abstract class HistoryDatabase
         command.With("@stream", IdOf(stream)).With("@old", old).ExecuteNonQuery();
     }
 
-    private sealed class InFile(string path) : HistoryDatabase
+    private sealed class InSqlite(string path) : HistoryDatabase
     {
         public override string Provider => ProviderName.SQLiteMS;
 
@@ -133,8 +133,8 @@ internal abstract class HistoryDatabase
 
         public override string Prepare() => HistoryFile.Prepare(path);
 
-        public override bool IsDamage(DbException failure) =>
-            failure is SqliteException sqlite && HistoryFile.IsDamage(sqlite);
+        public override bool IsCorruption(DbException failure) =>
+            failure is SqliteException sqlite && HistoryFile.IsCorruption(sqlite);
 
         public override string SetAside(IReadOnlyList<string> streams) => HistoryFile.SetAside(path);
     }

@@ -15,18 +15,18 @@ public sealed class HistoryExchange : IDisposable
     private const int MaxItems = 300;
     private const int MaxTextLength = 64 * 1024;
 
-    private readonly HistoryKeeper _history;
+    private readonly HistoryStore _history;
     private readonly ExchangePace _pace;
     private readonly Func<HistoryPeers> _peers;
     private readonly Action<string, byte[]> _post;
 
     // Only the latest request of each node is kept, because a new request makes the previous answer useless.
-    private readonly ConcurrentDictionary<string, HistoryLetter.Question> _questions = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, HistorySyncMessage.Question> _questions = new(StringComparer.Ordinal);
     private readonly SemaphoreSlim _asked = new(0);
 
     private readonly HashSet<string> _silent = new(StringComparer.Ordinal);
-    private readonly SemaphoreSlim _look = new(1);
-    private readonly CancellationTokenSource _over = new();
+    private readonly SemaphoreSlim _wake = new(1);
+    private readonly CancellationTokenSource _stopping = new();
 
     private readonly long _asker = TimeProvider.System.GetUtcNow().Ticks;
     private Expected? _expected;
@@ -37,34 +37,34 @@ public sealed class HistoryExchange : IDisposable
     /// <param name="peers">Returns the nodes that can be asked.</param>
     /// <param name="post">Sends a direct message to a node, with no delivery guarantee.</param>
     public HistoryExchange(
-        HistoryKeeper history, ExchangePace pace, Func<HistoryPeers> peers, Action<string, byte[]> post)
+        HistoryStore history, ExchangePace pace, Func<HistoryPeers> peers, Action<string, byte[]> post)
     {
         (_history, _pace, _peers, _post) = (history, pace, peers, post);
-        history.Missed = Look;
+        history.GapFound = Wake;
         _ = Task.Run(() => Until(Ask));
         _ = Task.Run(() => Until(Answer));
     }
 
     /// <summary>Schedules a backfill attempt, for example after a node joined or a new gap was found. Does not
     /// block.</summary>
-    public void Look()
+    public void Wake()
     {
-        if (_look.CurrentCount == 0)
+        if (_wake.CurrentCount == 0)
         {
-            _look.Release();
+            _wake.Release();
         }
     }
 
     /// <summary>Handles a direct message from another node. Does not block.</summary>
-    public void Heard(string from, ReadOnlyMemory<byte> letter)
+    public void OnMessage(string from, ReadOnlyMemory<byte> letter)
     {
-        switch (HistoryLetterCodec.Decode(letter))
+        switch (HistorySyncCodec.Decode(letter))
         {
-            case HistoryLetter.Question asked:
+            case HistorySyncMessage.Question asked:
                 _questions[from] = asked;
                 _asked.Release();
                 break;
-            case HistoryLetter.Answer answer when Volatile.Read(ref _expected) is { } expected
+            case HistorySyncMessage.Answer answer when Volatile.Read(ref _expected) is { } expected
                 && expected.From == from && expected.Asked == answer.Asked:
                 expected.Came.TrySetResult(answer);
                 break;
@@ -74,14 +74,14 @@ public sealed class HistoryExchange : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        _over.Cancel();
+        _stopping.Cancel();
     }
 
     private async Task Until(Func<CancellationToken, Task> work)
     {
         try
         {
-            await work(_over.Token);
+            await work(_stopping.Token);
         }
         catch (OperationCanceledException)
         {
@@ -107,12 +107,12 @@ public sealed class HistoryExchange : IDisposable
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                // HistoryKeeper reports disk failures.
+                // HistoryStore reports disk failures.
             }
 
-            await _look.WaitAsync(isOpen ? _pace.Retry : Timeout.InfiniteTimeSpan, over);
+            await _wake.WaitAsync(isOpen ? _pace.RetryInterval : Timeout.InfiniteTimeSpan, over);
             // Wait first, so that the backfill does not compete with a failover.
-            await Task.Delay(_pace.Calm, TimeProvider.System, over);
+            await Task.Delay(_pace.SettleDelay, TimeProvider.System, over);
             _silent.Clear();
         }
     }
@@ -147,7 +147,8 @@ public sealed class HistoryExchange : IDisposable
                 return;
             }
 
-            _history.Learn(gap.Stream, [.. answer.Items.Where(item => item.Number > gap.Above && item.Number < below)]);
+            _history.AddBackfilled(
+                gap.Stream, [.. answer.Items.Where(item => item.Number > gap.Above && item.Number < below)]);
             (below, left) = (answer.From, left - answer.Items.Count);
             if (below <= gap.Above || left <= 0)
             {
@@ -157,27 +158,27 @@ public sealed class HistoryExchange : IDisposable
                 }
                 else
                 {
-                    _history.Gaps.Heard(gap, node);
+                    _history.Gaps.MarkAnswered(gap, node);
                 }
 
                 return;
             }
 
-            await Task.Delay(_pace.Pause, TimeProvider.System, over);
+            await Task.Delay(_pace.PageDelay, TimeProvider.System, over);
         }
     }
 
-    private async Task<HistoryLetter.Answer?> Ask(HistoryGap gap, long below, string node, CancellationToken over)
+    private async Task<HistorySyncMessage.Answer?> Ask(HistoryGap gap, long below, string node, CancellationToken over)
     {
-        var expected = new Expected(node, new HistoryLetter.Question(_asker, gap.Stream, gap.Above, below));
+        var expected = new Expected(node, new HistorySyncMessage.Question(_asker, gap.Stream, gap.Above, below));
         Volatile.Write(ref _expected, expected);
-        var question = HistoryLetterCodec.Encode(expected.Asked);
-        for (var time = 0; time < _pace.Tries; time++)
+        var question = HistorySyncCodec.Encode(expected.Asked);
+        for (var time = 0; time < _pace.MaxAttempts; time++)
         {
             _post(node, question);
             try
             {
-                return await expected.Came.Task.WaitAsync(_pace.Answer, TimeProvider.System, over);
+                return await expected.Came.Task.WaitAsync(_pace.AnswerTimeout, TimeProvider.System, over);
             }
             catch (TimeoutException)
             {
@@ -198,24 +199,24 @@ public sealed class HistoryExchange : IDisposable
                 if (_questions.TryRemove(from, out var asked)
                     && await AnswerTo(asked, over) is { } answer)
                 {
-                    _post(from, HistoryLetterCodec.Encode(answer));
+                    _post(from, HistorySyncCodec.Encode(answer));
                 }
             }
         }
     }
 
     // If the history cannot be read right now, send no answer. The requester times out and asks another node.
-    private async Task<HistoryLetter.Answer?> AnswerTo(HistoryLetter.Question asked, CancellationToken over)
+    private async Task<HistorySyncMessage.Answer?> AnswerTo(HistorySyncMessage.Question asked, CancellationToken over)
     {
         var query = new HistoryQuery
         {
-            Above = asked.Above, Below = asked.Below, Max = MaxItems, IsWanted = IsForAll,
+            Above = asked.Above, Below = asked.Below, Max = MaxItems, IsWanted = IsShared,
         };
         return _history.IsReady && await _history.Read(asked.Stream, query, over)
             is { Trouble: "" } found ? AnswerTo(asked, found.Items) : null;
     }
 
-    private HistoryLetter.Answer? AnswerTo(HistoryLetter.Question asked, IReadOnlyList<HistoryItem> items)
+    private HistorySyncMessage.Answer? AnswerTo(HistorySyncMessage.Question asked, IReadOnlyList<HistoryItem> items)
     {
         try
         {
@@ -229,7 +230,7 @@ public sealed class HistoryExchange : IDisposable
             }
 
             var isAll = count == items.Count && items.Count < MaxItems;
-            return new HistoryLetter.Answer(
+            return new HistorySyncMessage.Answer(
                 asked, isAll ? asked.Above : items[^count].Number, isWhole, [.. items.TakeLast(count)]);
         }
         catch (IOException)
@@ -239,11 +240,11 @@ public sealed class HistoryExchange : IDisposable
     }
 
     // Events about this node's own history storage are local and are not shared.
-    private static bool IsForAll(HistoryItem item) => item is not PastEvent { Kind: PastEvent.OfHistory };
+    private static bool IsShared(HistoryItem item) => item is not PastEvent { Kind: PastEvent.OfHistory };
 
-    private sealed record Expected(string From, HistoryLetter.Question Asked)
+    private sealed record Expected(string From, HistorySyncMessage.Question Asked)
     {
-        public TaskCompletionSource<HistoryLetter.Answer> Came { get; } =
+        public TaskCompletionSource<HistorySyncMessage.Answer> Came { get; } =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }
@@ -252,18 +253,18 @@ public sealed class HistoryExchange : IDisposable
 public sealed record ExchangePace
 {
     /// <summary>The delay between a membership change, or another trigger, and the first request.</summary>
-    public TimeSpan Calm { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan SettleDelay { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>The delay between two pages. With the default, a full 40 MB history takes a few minutes.</summary>
-    public TimeSpan Pause { get; init; } = TimeSpan.FromMilliseconds(100);
+    public TimeSpan PageDelay { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The timeout for an answer.</summary>
-    public TimeSpan Answer { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan AnswerTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>The number of attempts for each request. Direct messages can be dropped while log replication has data
     /// to send.</summary>
-    public int Tries { get; init; } = 5;
+    public int MaxAttempts { get; init; } = 5;
 
     /// <summary>The retry interval while gaps remain.</summary>
-    public TimeSpan Retry { get; init; } = TimeSpan.FromSeconds(15);
+    public TimeSpan RetryInterval { get; init; } = TimeSpan.FromSeconds(15);
 }

@@ -10,7 +10,7 @@ internal static class HistoryFile
     private const int NotADatabase = 26;
     private const int MaxSetAside = 3;
 
-    private const string Room =
+    private const string FreeSpaceProbe =
         "CREATE TABLE IF NOT EXISTS room(bytes BLOB); INSERT INTO room VALUES(zeroblob(65536)); DROP TABLE room";
 
     /// <summary>Returns the writer's connection string. It enables pooling, so connections stay open until the writer
@@ -36,7 +36,7 @@ internal static class HistoryFile
     }
 
     /// <summary>True if the SQLite error means that the file is corrupt or not a database.</summary>
-    public static bool IsDamage(SqliteException failure) => failure.SqliteErrorCode is Corrupt or NotADatabase;
+    public static bool IsCorruption(SqliteException failure) => failure.SqliteErrorCode is Corrupt or NotADatabase;
 
     /// <summary>Renames the file to PATH.old-N so that a new history can start.</summary>
     /// <returns>The new path.</returns>
@@ -55,7 +55,7 @@ internal static class HistoryFile
     private static string Problem(string path)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(path) ?? "/");
-        DatabaseFile.CloseToOthers(path);
+        DatabaseFile.RestrictToOwner(path);
         try
         {
             using var connection = new SqliteConnection(
@@ -71,11 +71,11 @@ internal static class HistoryFile
             }
 
             // Do a test write to detect a full disk here. Akka would report it only later, as a timeout.
-            command.CommandText = Room;
+            command.CommandText = FreeSpaceProbe;
             command.ExecuteNonQuery();
             return "";
         }
-        catch (SqliteException e) when (IsDamage(e))
+        catch (SqliteException e) when (IsCorruption(e))
         {
             return e.Message;
         }

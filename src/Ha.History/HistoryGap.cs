@@ -20,7 +20,7 @@ internal sealed class HistoryGaps(string database)
     private readonly Lock _gate = new();
     private IReadOnlyList<HistoryGap>? _all;
 
-    private string Place => database + ".missing";
+    private string FilePath => database + ".missing";
 
     /// <summary>All gaps, the newest last.</summary>
     /// <exception cref="IOException">The file cannot be read right now.</exception>
@@ -48,7 +48,7 @@ internal sealed class HistoryGaps(string database)
     }
 
     /// <summary>Records that a node has sent everything it has for the gap.</summary>
-    public void Heard(HistoryGap gap, string node) => Change(all =>
+    public void MarkAnswered(HistoryGap gap, string node) => Change(all =>
         [.. all.Select(known => IsSame(known, gap) ? known with { Told = [.. known.Told, node] } : known)]);
 
     /// <summary>Removes a gap because no node has more items for it.</summary>
@@ -83,8 +83,8 @@ internal sealed class HistoryGaps(string database)
     {
         try
         {
-            return File.Exists(Place)
-                ? JsonSerializer.Deserialize(File.ReadAllBytes(Place), ItemJson.Kept.ListHistoryGap) ?? [] : [];
+            return File.Exists(FilePath)
+                ? JsonSerializer.Deserialize(File.ReadAllBytes(FilePath), ItemJson.Stored.ListHistoryGap) ?? [] : [];
         }
         catch (JsonException)
         {
@@ -97,22 +97,22 @@ internal sealed class HistoryGaps(string database)
     {
         if (gaps.Count == 0)
         {
-            File.Delete(Place);
+            File.Delete(FilePath);
             return;
         }
 
-        Directory.CreateDirectory(Path.GetDirectoryName(Place) ?? "/");
-        using (var file = new FileStream(Place + ".part", new FileStreamOptions
+        Directory.CreateDirectory(Path.GetDirectoryName(FilePath) ?? "/");
+        using (var file = new FileStream(FilePath + ".part", new FileStreamOptions
         {
             Mode = FileMode.Create,
             Access = FileAccess.Write,
             UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
         }))
         {
-            JsonSerializer.Serialize(file, gaps, ItemJson.Kept.ListHistoryGap);
+            JsonSerializer.Serialize(file, gaps, ItemJson.Stored.ListHistoryGap);
             file.Flush(flushToDisk: true);
         }
 
-        File.Move(Place + ".part", Place, overwrite: true);
+        File.Move(FilePath + ".part", FilePath, overwrite: true);
     }
 }

@@ -8,19 +8,19 @@ namespace Ha.History;
 /// cache.</param>
 internal sealed class HistoryMarks(string? database)
 {
-    private string Place => database + ".last";
+    private string FilePath => database + ".last";
 
     /// <summary>Returns the last item number of a stream; null if none is recorded.</summary>
     public long? Find(string stream)
     {
-        if (database is null || !File.Exists(Place))
+        if (database is null || !File.Exists(FilePath))
         {
             return null;
         }
 
         try
         {
-            var all = JsonSerializer.Deserialize(File.ReadAllBytes(Place), ItemJson.Kept.DictionaryStringInt64);
+            var all = JsonSerializer.Deserialize(File.ReadAllBytes(FilePath), ItemJson.Stored.DictionaryStringInt64);
             return all is not null && all.TryGetValue(stream, out var last) ? last : null;
         }
         catch (JsonException)
@@ -36,7 +36,8 @@ internal sealed class HistoryMarks(string? database)
     {
         if (database is not null)
         {
-            File.WriteAllBytes(Place, JsonSerializer.SerializeToUtf8Bytes(last, ItemJson.Kept.DictionaryStringInt64));
+            File.WriteAllBytes(
+                FilePath, JsonSerializer.SerializeToUtf8Bytes(last, ItemJson.Stored.DictionaryStringInt64));
         }
     }
 }

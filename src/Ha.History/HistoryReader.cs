@@ -11,16 +11,16 @@ internal static class HistoryReader
     private const int ItemsBeyond = 1000;
 
     // Queries are paged, because some databases send the whole result set even if it is not read.
-    private const int RowsAtOnce = 1000;
+    private const int PageSize = 1000;
 
-    private const string Kept =
+    private const string JournalQuery =
         """
         SELECT sequence_number, manifest, message FROM journal
         WHERE persistence_id = @stream AND NOT deleted AND sequence_number < @below
         ORDER BY sequence_number DESC LIMIT @rows
         """;
 
-    private const string Told =
+    private const string BackfilledQuery =
         """
         SELECT number, form, message FROM told
         WHERE stream = @stream AND number < @below
@@ -45,7 +45,7 @@ internal static class HistoryReader
         using var connection = database?.Open();
         var own = waiting.Reverse().Concat(KeptBelow(database, connection, stream, query.Below));
         var others = Merge(
-            told.OrderByDescending(item => item.Number), Rows(database, connection, "told", Told, stream, query.Below));
+            told.OrderByDescending(item => item.Number), Rows(database, connection, "told", BackfilledQuery, stream, query.Below));
         foreach (var item in Merge(own, others))
         {
             cancel.ThrowIfCancellationRequested();
@@ -78,10 +78,10 @@ internal static class HistoryReader
         try
         {
             using var connection = waiting.Count > 0 ? null : database.Open();
-            return waiting.Reverse().Concat(Rows(database, connection, "journal", Kept, stream, long.MaxValue, 1))
+            return waiting.Reverse().Concat(Rows(database, connection, "journal", JournalQuery, stream, long.MaxValue, 1))
                 .FirstOrDefault()?.Number ?? 0;
         }
-        catch (DbException e) when (database.IsDamage(e))
+        catch (DbException e) when (database.IsCorruption(e))
         {
             return 0;
         }
@@ -108,7 +108,7 @@ internal static class HistoryReader
         command.CommandText =
             "SELECT min(sequence_number) FROM journal WHERE persistence_id = @stream AND NOT deleted";
         return command.ExecuteScalar() is long first
-            ? Rows(database, connection, "journal", Kept, stream, first + 1, 1).FirstOrDefault()?.Number ?? 0 : 0;
+            ? Rows(database, connection, "journal", JournalQuery, stream, first + 1, 1).FirstOrDefault()?.Number ?? 0 : 0;
     }
 
     // Merges two sequences sorted by descending number. On a tie, the more complete item comes first, and the caller
@@ -136,12 +136,13 @@ internal static class HistoryReader
 
     private static IEnumerable<HistoryItem> KeptBelow(
         HistoryDatabase? database, DbConnection? connection, string stream, long below) => Rows(
-            database, connection, "journal", Kept, stream,
-            below == long.MaxValue ? below : PlaceOf(database, connection, stream, below));
+            database, connection, "journal", JournalQuery, stream,
+            below == long.MaxValue ? below : FindSequenceNumber(database, connection, stream, below));
 
     // Binary search for the exclusive upper bound of the journal sequence numbers whose items are numbered below
     // "below". Item numbers increase with sequence numbers.
-    private static long PlaceOf(HistoryDatabase? database, DbConnection? connection, string stream, long below)
+    private static long FindSequenceNumber(
+        HistoryDatabase? database, DbConnection? connection, string stream, long below)
     {
         if (database is null || connection is null || !database.HasTable(connection, "journal"))
         {
@@ -154,7 +155,7 @@ internal static class HistoryReader
         while (low < high)
         {
             var middle = low + ((high - low + 1) / 2);
-            var item = Rows(database, connection, "journal", Kept, stream, middle + 1, 1).FirstOrDefault();
+            var item = Rows(database, connection, "journal", JournalQuery, stream, middle + 1, 1).FirstOrDefault();
             (low, high) = item is not null && item.Number >= below ? (low, middle - 1) : (middle, high);
         }
 
@@ -173,7 +174,7 @@ internal static class HistoryReader
 
         using var command = connection.CreateCommand();
         command.CommandText = text;
-        command.With("@stream", database.IdOf(stream)).With("@rows", Math.Min(most, RowsAtOnce));
+        command.With("@stream", database.IdOf(stream)).With("@rows", Math.Min(most, PageSize));
         var page = new List<HistoryItem>();
         for (var isMore = true; isMore;)
         {
@@ -199,7 +200,7 @@ internal static class HistoryReader
             }
 
             // If a page had no decodable row, such as rows from a newer version, continue with the next page.
-            isMore = rows == Math.Min(most, RowsAtOnce) && (most == int.MaxValue || page.Count == 0);
+            isMore = rows == Math.Min(most, PageSize) && (most == int.MaxValue || page.Count == 0);
         }
     }
 }

@@ -14,7 +14,7 @@ internal static class ItemCodec
     private const string Step = "step/1";
 
     /// <summary>Returns the item's format name and version, such as "event/1".</summary>
-    public static string FormOf(HistoryItem item) => item switch
+    public static string FormatOf(HistoryItem item) => item switch
     {
         PastEvent => Event,
         PastRevision => Revision,
@@ -25,9 +25,9 @@ internal static class ItemCodec
     /// <summary>Encodes an item as a single line of JSON.</summary>
     public static byte[] Encode(HistoryItem item) => item switch
     {
-        PastEvent one => JsonSerializer.SerializeToUtf8Bytes(one, ItemJson.Kept.PastEvent),
-        PastRevision one => JsonSerializer.SerializeToUtf8Bytes(one, ItemJson.Kept.PastRevision),
-        PastStep one => JsonSerializer.SerializeToUtf8Bytes(one, ItemJson.Kept.PastStep),
+        PastEvent one => JsonSerializer.SerializeToUtf8Bytes(one, ItemJson.Stored.PastEvent),
+        PastRevision one => JsonSerializer.SerializeToUtf8Bytes(one, ItemJson.Stored.PastRevision),
+        PastStep one => JsonSerializer.SerializeToUtf8Bytes(one, ItemJson.Stored.PastStep),
         _ => throw new ArgumentException($"{item.GetType().Name} is not kept", nameof(item)),
     };
 
@@ -40,9 +40,9 @@ internal static class ItemCodec
         {
             return form switch
             {
-                Event => JsonSerializer.Deserialize(bytes, ItemJson.Kept.PastEvent),
-                Revision => JsonSerializer.Deserialize(bytes, ItemJson.Kept.PastRevision),
-                Step => JsonSerializer.Deserialize(bytes, ItemJson.Kept.PastStep),
+                Event => JsonSerializer.Deserialize(bytes, ItemJson.Stored.PastEvent),
+                Revision => JsonSerializer.Deserialize(bytes, ItemJson.Stored.PastRevision),
+                Step => JsonSerializer.Deserialize(bytes, ItemJson.Stored.PastStep),
                 _ => null,
             };
         }
@@ -61,7 +61,7 @@ public sealed class HistorySerializer(ExtendedActorSystem system) : SerializerWi
     public override int Identifier => 7420;
 
     /// <inheritdoc/>
-    public override string Manifest(object o) => ItemCodec.FormOf((HistoryItem)o);
+    public override string Manifest(object o) => ItemCodec.FormatOf((HistoryItem)o);
 
     /// <inheritdoc/>
     public override byte[] ToBinary(object obj) => ItemCodec.Encode((HistoryItem)obj);
@@ -76,13 +76,13 @@ public sealed class HistorySerializer(ExtendedActorSystem system) : SerializerWi
 [JsonSerializable(typeof(PastRevision))]
 [JsonSerializable(typeof(PastStep))]
 [JsonSerializable(typeof(List<HistoryGap>))]
-[JsonSerializable(typeof(LetterSheet))]
+[JsonSerializable(typeof(HistorySyncPayload))]
 [JsonSerializable(typeof(Dictionary<string, long>))]
 internal sealed partial class ItemJson : JsonSerializerContext
 {
     /// <summary>The instance for stored data. Non-ASCII characters are not escaped, which is safe because the JSON is
     /// never embedded in HTML.</summary>
-    public static ItemJson Kept { get; } = new(new JsonSerializerOptions(JsonSerializerDefaults.Web)
+    public static ItemJson Stored { get; } = new(new JsonSerializerOptions(JsonSerializerDefaults.Web)
     {
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault,
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,

@@ -4,7 +4,7 @@ using Npgsql;
 namespace Ha.History;
 
 /// <summary>A PostgreSQL or MariaDB database in which nodes store their histories.</summary>
-/// <param name="Address">A URL such as postgresql://USER@HOST/DATABASE, as validated by <see cref="Wrong"/>.</param>
+/// <param name="Address">A URL such as postgresql://USER@HOST/DATABASE, as validated by <see cref="Validate"/>.</param>
 /// <param name="Owner">The name of this node, which separates its data from that of other nodes in the same
 /// database.</param>
 public sealed record HistoryServer(Uri Address, string Owner)
@@ -30,7 +30,7 @@ public sealed record HistoryServer(Uri Address, string Owner)
     public bool IsPostgres => Address.Scheme == Postgres;
 
     /// <summary>Returns the reason why the text is not a valid database URL; null if it is valid.</summary>
-    public static string? Wrong(string text) =>
+    public static string? Validate(string text) =>
         !Uri.TryCreate(text, UriKind.Absolute, out var address) || address.Scheme is not (Postgres or MariaDb)
             || address.Host.Length == 0 || address.UserInfo.Length == 0 || address.AbsolutePath.Trim('/').Length == 0
             || address.AbsolutePath.Count(letter => letter == '/') != 1 || address.Fragment.Length > 0

@@ -19,7 +19,7 @@ public sealed record HistorySettings(string Path)
 
     /// <summary>The interval at which the spool is flushed to the database, unless it grows large first. Each flush
     /// costs more than a second of CPU time.</summary>
-    public TimeSpan KeepInterval { get; init; } = TimeSpan.FromMinutes(10);
+    public TimeSpan FlushInterval { get; init; } = TimeSpan.FromMinutes(10);
 
     /// <summary>The retry interval after a storage failure.</summary>
     public TimeSpan RetryInterval { get; init; } = TimeSpan.FromMinutes(1);
@@ -32,7 +32,7 @@ public sealed record HistorySettings(string Path)
 /// <param name="Path">The path of the SQLite file.</param>
 /// <param name="Spool">The path of the spool file with the items.</param>
 /// <param name="Limits">The number of items to retain for each stream. Older items are deleted.</param>
-public sealed record KeepOrder(string Path, string Spool, IReadOnlyDictionary<string, long> Limits)
+public sealed record HistoryWriteJob(string Path, string Spool, IReadOnlyDictionary<string, long> Limits)
 {
     /// <summary>The database server to use instead of the file; null for none.</summary>
     public HistoryServer? Server { get; init; }
@@ -51,4 +51,4 @@ public sealed record KeepOrder(string Path, string Spool, IReadOnlyDictionary<st
 /// <summary>The result of a history writer run.</summary>
 /// <param name="Trouble">The error; empty on success.</param>
 /// <param name="Note">A message for the user, such as that a corrupt database was moved aside; empty for none.</param>
-public sealed record KeepResult(string Trouble, string Note);
+public sealed record HistoryWriteResult(string Trouble, string Note);

@@ -17,7 +17,7 @@ internal sealed class HistorySpool(string database)
 
     /// <summary>Returns the spool's stream name for the items of a stream that were backfilled from other
     /// nodes.</summary>
-    public static string ToldOf(string stream) => $"told/{stream}";
+    public static string BackfillStreamOf(string stream) => $"told/{stream}";
 
     /// <summary>The file to which new items are appended.</summary>
     private string New => database + ".new";
@@ -39,7 +39,7 @@ internal sealed class HistorySpool(string database)
         using var bytes = new MemoryStream();
         foreach (var item in items)
         {
-            bytes.Write(Encoding.UTF8.GetBytes($"{stream} {ItemCodec.FormOf(item)} "));
+            bytes.Write(Encoding.UTF8.GetBytes($"{stream} {ItemCodec.FormatOf(item)} "));
             bytes.Write(ItemCodec.Encode(item));
             bytes.WriteByte((byte)'\n');
         }

@@ -16,7 +16,7 @@ public sealed record HistoryStream(
         static (_, _) => [];
 
     /// <summary>Called on a background thread with the items that were backfilled from other nodes.</summary>
-    public Action<IReadOnlyList<HistoryItem>> Learned { get; init; } = static _ => { };
+    public Action<IReadOnlyList<HistoryItem>> OnBackfilled { get; init; } = static _ => { };
 }
 
 /// <summary>The filter of a history query.</summary>
@@ -47,4 +47,4 @@ public sealed record HistoryAnswer(IReadOnlyList<HistoryItem> Items, string Trou
 /// <param name="IsTrouble">True if the history cannot be written; false for a recovery or an informational
 /// message.</param>
 /// <param name="Text">The one-sentence message.</param>
-public sealed record HistoryNews(bool IsTrouble, string Text);
+public sealed record HistoryStatusMessage(bool IsTrouble, string Text);

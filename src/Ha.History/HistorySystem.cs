@@ -47,7 +47,7 @@ internal static class HistorySystem
 
     // With synchronous=NORMAL, a host crash can lose the last writes but does not corrupt the file. It needs fewer
     // fsyncs, so the history competes less for the disk with the replicated log.
-    private const string OfConnections = "PRAGMA synchronous=NORMAL; PRAGMA cache_size=-256";
+    private const string SqlitePragmas = "PRAGMA synchronous=NORMAL; PRAGMA cache_size=-256";
 
     /// <summary>Starts the actor system with a journal in the given database.</summary>
     public static ActorSystem Start(HistoryDatabase database)
@@ -59,13 +59,13 @@ internal static class HistorySystem
                 connection =>
                 {
                     using var command = connection.CreateCommand();
-                    command.CommandText = OfConnections;
+                    command.CommandText = SqlitePragmas;
                     command.ExecuteNonQuery();
                 },
                 async (connection, cancel) =>
                 {
                     await using var command = connection.CreateCommand();
-                    command.CommandText = OfConnections;
+                    command.CommandText = SqlitePragmas;
                     await command.ExecuteNonQueryAsync(cancel);
                 });
         }
@@ -79,7 +79,7 @@ internal static class HistorySystem
     }
 
     /// <summary>Terminates the actor system and closes any pooled SQLite connections.</summary>
-    public static async Task End(ActorSystem system, HistoryDatabase database)
+    public static async Task Stop(ActorSystem system, HistoryDatabase database)
     {
         await system.Terminate();
         if (database.Provider == ProviderName.SQLiteMS)

@@ -8,7 +8,7 @@ public static class HistoryWriter
 {
     /// <summary>Performs one flush. It is idempotent: a repeat after an interruption adds only the missing
     /// items.</summary>
-    public static KeepResult Run(KeepOrder order)
+    public static HistoryWriteResult Run(HistoryWriteJob order)
     {
         try
         {
@@ -25,21 +25,22 @@ public static class HistoryWriter
             var trouble = Write(order, database);
             foreach (var (stream, limit) in trouble.Length == 0 ? order.Limits : new Dictionary<string, long>())
             {
-                if (HistorySpool.Read(order.Spool, HistorySpool.ToldOf(stream)).ToList() is { Count: > 0 } told)
+                if (HistorySpool.Read(order.Spool, HistorySpool.BackfillStreamOf(stream))
+                    .ToList() is { Count: > 0 } told)
                 {
-                    ToldItems.Write(database, stream, told, limit);
+                    BackfilledItems.Write(database, stream, told, limit);
                 }
             }
 
-            return new KeepResult(trouble, note);
+            return new HistoryWriteResult(trouble, note);
         }
-        catch (Exception e) when (HistoryTrouble.Is(e))
+        catch (Exception e) when (HistoryErrors.IsRetryable(e))
         {
-            return new KeepResult(e.Message, "");
+            return new HistoryWriteResult(e.Message, "");
         }
     }
 
-    private static string Write(KeepOrder order, HistoryDatabase database)
+    private static string Write(HistoryWriteJob order, HistoryDatabase database)
     {
         var work = order.Limits.Select(stream =>
         {
@@ -62,7 +63,7 @@ public static class HistoryWriter
             return end.Task;
         }).ToList();
         var troubles = Task.WhenAll(ends).GetAwaiter().GetResult();
-        HistorySystem.End(system, database).GetAwaiter().GetResult();
+        HistorySystem.Stop(system, database).GetAwaiter().GetResult();
         return troubles.FirstOrDefault(trouble => trouble.Length > 0) ?? "";
     }
 }

@@ -13,7 +13,7 @@ internal sealed class StreamActor(string stream, long limit, IReadOnlyList<Histo
 {
     private const int MaxItemsAtOnce = 500;
 
-    private string _trouble = "its actor ended";
+    private string _error = "its actor ended";
     private int _written;
 
     /// <inheritdoc/>
@@ -44,18 +44,18 @@ internal sealed class StreamActor(string stream, long limit, IReadOnlyList<Histo
 
     /// <inheritdoc/>
     protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr) =>
-        _trouble = cause.Message;
+        _error = cause.Message;
 
     /// <inheritdoc/>
     protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr) => End(cause.Message);
 
     /// <inheritdoc/>
-    protected override void OnRecoveryFailure(Exception reason, object? message = null) => _trouble = reason.Message;
+    protected override void OnRecoveryFailure(Exception reason, object? message = null) => _error = reason.Message;
 
     /// <inheritdoc/>
     protected override void PostStop()
     {
-        end(_trouble);
+        end(_error);
         base.PostStop();
     }
 
@@ -84,7 +84,7 @@ internal sealed class StreamActor(string stream, long limit, IReadOnlyList<Histo
 
     private void End(string trouble)
     {
-        _trouble = trouble;
+        _error = trouble;
         Context.Stop(Self);
     }
 }

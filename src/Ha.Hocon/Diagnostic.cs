@@ -71,7 +71,7 @@ public sealed record Diagnostic(
         var mark = new StringBuilder();
         foreach (var (index, rune) in line.EnumerateRunes().Take(MaxShownColumns).Index())
         {
-            shown.Append(rune.IsBmp && PlainText.IsHidden((char)rune.Value) && rune.Value != '\t' ? "?" : rune.ToString());
+            shown.Append(rune.IsBmp && PlainText.IsUnsafe((char)rune.Value) && rune.Value != '\t' ? "?" : rune.ToString());
             if (index < At.Column - 1)
             {
                 mark.Append(rune.Value == '\t' ? '\t' : ' ');

@@ -90,7 +90,7 @@ public sealed record HoconDocument(HoconValue? Root, IReadOnlyList<Diagnostic> D
             return null;
         }
 
-        if (MarkedText.Utf16(bytes) is { } marked)
+        if (BomText.Utf16(bytes) is { } marked)
         {
             return marked;
         }

@@ -23,24 +23,24 @@ public sealed class NoHoconFiles : IHoconFiles
 
 /// <summary>Serves included files from one directory and its subdirectories. A path that leaves the directory through a
 /// symbolic link, in any component, is refused.</summary>
-public sealed class FolderHoconFiles(string folder) : IHoconFiles
+public sealed class DirectoryHoconFiles(string folder) : IHoconFiles
 {
     /// <summary>The maximum number of symbolic links to follow, the same as the kernel's limit.</summary>
     private const int MaxLinks = 40;
 
-    private readonly SortedSet<string> _openToAll = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _worldWritable = new(StringComparer.Ordinal);
 
     /// <summary>The files that were read and are world-writable.</summary>
-    public IReadOnlyCollection<string> OpenToAll => _openToAll;
+    public IReadOnlyCollection<string> WorldWritable => _worldWritable;
 
     /// <summary>The timeout for reading one file.</summary>
-    internal TimeSpan Limit { get; init; } = TimedLook.Limit;
+    internal TimeSpan Limit { get; init; } = StatWithTimeout.Limit;
 
     /// <summary>Reads the file at a path whose symbolic links are already resolved; returns null if it is not a
     /// readable regular file within the size limit.</summary>
     internal Func<string, RegularFile?> Open { get; init; } = static path =>
     {
-        _ = RegularFile.ReadHere(path, HoconDocument.MaxBytes, out var file);
+        _ = RegularFile.ReadWithoutTimeout(path, HoconDocument.MaxBytes, out var file);
         return file;
     };
 
@@ -49,10 +49,10 @@ public sealed class FolderHoconFiles(string folder) : IHoconFiles
     {
         // Resolving symbolic links can hang just like reading, so the timeout covers both.
         var full = Path.GetFullPath(Path.Combine(folder, path));
-        silent = TimedLook.Try(full, () => Find(path), out var file, Limit) ? "" : full;
+        silent = StatWithTimeout.Try(full, () => Find(path), out var file, Limit) ? "" : full;
         if (file is not null && (file.Mode & UnixFileMode.OtherWrite) != 0)
         {
-            _openToAll.Add(path);
+            _worldWritable.Add(path);
         }
 
         return file?.Bytes;

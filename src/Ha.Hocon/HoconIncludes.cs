@@ -50,7 +50,7 @@ internal sealed class HoconIncludes(
         {
             var full =
                 Path.Combine(folder, string.Join('/', candidate.Split('/').Where(part => part is not ("." or ""))));
-            if (_tally.IsSilent)
+            if (_tally.HasTimedOut)
             {
                 // A timeout was already reported. Skip further includes, because each could hang just as long.
                 return [];
@@ -59,9 +59,9 @@ internal sealed class HoconIncludes(
             var read = files.Read(full, out var silent);
             if (silent.Length > 0)
             {
-                _tally.IsSilent = true;
+                _tally.HasTimedOut = true;
                 diagnostics.Error(
-                    "HA1205", at, $"'{name}' cannot be read: {silent} {TimedLook.NoAnswer}",
+                    "HA1205", at, $"'{name}' cannot be read: {silent} {StatWithTimeout.NoAnswer}",
                     "include what lies on a disk of this host");
                 return [];
             }
@@ -154,6 +154,6 @@ internal sealed class HoconIncludes(
     {
         public int Files { get; set; }
 
-        public bool IsSilent { get; set; }
+        public bool HasTimedOut { get; set; }
     }
 }

@@ -35,7 +35,7 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
 
         if (slot.IsComposing)
         {
-            ReportCircle(source, at);
+            ReportCycle(source, at);
             return null;
         }
 
@@ -284,7 +284,7 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
 
         if (isCircle && errors == diagnostics.ErrorCount)
         {
-            ReportCircle(substitution, substitution.At);
+            ReportCycle(substitution, substitution.At);
         }
 
         // An error in the referenced value has already been reported there.
@@ -333,7 +333,7 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
         return [];
     }
 
-    private void ReportCircle(HoconNode.Substitution? source, Position at)
+    private void ReportCycle(HoconNode.Substitution? source, Position at)
     {
         if (source is { IsOptional: true } || _isGivenUp || diagnostics.IsFull)
         {

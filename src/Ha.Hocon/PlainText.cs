@@ -9,7 +9,7 @@ public static class PlainText
 {
     /// <summary>True for control characters, line and paragraph separators, and Unicode bidirectional
     /// controls.</summary>
-    public static bool IsHidden(char letter) => char.IsControl(letter)
+    public static bool IsUnsafe(char letter) => char.IsControl(letter)
         || letter is '\u2028' or '\u2029' or '\u061c' or '\u200e' or '\u200f'
             or (>= '\u202a' and <= '\u202e') or (>= '\u2066' and <= '\u2069');
 
@@ -21,7 +21,7 @@ public static class PlainText
 
     private static string Of(string text, bool keepsLines)
     {
-        if (!text.Any(letter => IsHidden(letter) && !(keepsLines && letter is '\n' or '\t')))
+        if (!text.Any(letter => IsUnsafe(letter) && !(keepsLines && letter is '\n' or '\t')))
         {
             return text;
         }
@@ -29,7 +29,7 @@ public static class PlainText
         var shown = new StringBuilder(text.Length + 16);
         foreach (var letter in text)
         {
-            if (!IsHidden(letter) || (keepsLines && letter is '\n' or '\t'))
+            if (!IsUnsafe(letter) || (keepsLines && letter is '\n' or '\t'))
             {
                 shown.Append(letter);
             }

@@ -21,9 +21,10 @@ public sealed partial record RegularFile(byte[] Bytes, uint UserId, UnixFileMode
     public static string Read(string path, int most, out RegularFile? file)
     {
         file = null;
-        if (!TimedLook.Try(path, () => (Refusal: ReadHere(path, most, out var found), File: found), out var read))
+        if (!StatWithTimeout.Try(
+            path, () => (Refusal: ReadWithoutTimeout(path, most, out var found), File: found), out var read))
         {
-            return TimedLook.NoAnswer;
+            return StatWithTimeout.NoAnswer;
         }
 
         file = read.File;
@@ -31,7 +32,7 @@ public sealed partial record RegularFile(byte[] Bytes, uint UserId, UnixFileMode
     }
 
     /// <summary>Like <see cref="Read"/>, but on the calling thread and without a timeout.</summary>
-    internal static string ReadHere(string path, int most, out RegularFile? file)
+    internal static string ReadWithoutTimeout(string path, int most, out RegularFile? file)
     {
         file = null;
         if (path.Contains('\0', StringComparison.Ordinal))
@@ -45,7 +46,7 @@ public sealed partial record RegularFile(byte[] Bytes, uint UserId, UnixFileMode
             return $"cannot be read: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}";
         }
 
-        if (FileFacts.Of((int)handle.DangerousGetHandle()) is not { } facts)
+        if (FileStat.Of((int)handle.DangerousGetHandle()) is not { } facts)
         {
             return $"cannot be read: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}";
         }

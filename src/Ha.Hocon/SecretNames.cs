@@ -13,15 +13,15 @@ public static partial class SecretNames
     };
 
     // A name that ends in one of these, such as password_file, refers to a secret but does not contain one.
-    private static readonly string[] s_places = ["script", "file", "path", "dir", "folder", "mode", "id", "name", "empty"];
+    private static readonly string[] s_nonSecretSuffixes = ["script", "file", "path", "dir", "folder", "mode", "id", "name", "empty"];
     private static readonly char[] s_digits = [.. "0123456789"];
 
     /// <summary>True if the name denotes a secret.</summary>
-    public static bool Has(string name)
+    public static bool IsSecret(string name)
     {
         var parts = Border().Split(name).Select(part => part.TrimEnd(s_digits)).Where(part => part.Length > 0).ToList();
         return parts.Count > 0
-            && !(parts.Count > 1 && s_places.Contains(parts[^1], StringComparer.OrdinalIgnoreCase))
+            && !(parts.Count > 1 && s_nonSecretSuffixes.Contains(parts[^1], StringComparer.OrdinalIgnoreCase))
             && (parts.Any(s_words.Contains)
                 || parts.Any(part => part.EndsWith("passwd", StringComparison.OrdinalIgnoreCase)
                     || part.EndsWith("password", StringComparison.OrdinalIgnoreCase)
@@ -35,7 +35,7 @@ public static partial class SecretNames
     {
         foreach (var match in Assignment().EnumerateMatches(line))
         {
-            if (Has(line.AsSpan(match.Index, match.Length).TrimEnd(" \t\"'=:+").ToString()))
+            if (IsSecret(line.AsSpan(match.Index, match.Length).TrimEnd(" \t\"'=:+").ToString()))
             {
                 return true;
             }

@@ -11,8 +11,8 @@ namespace Ha.Mariadb;
 /// the final chunk indicates whether the backup is complete.</summary>
 internal sealed class CopyLink : IDisposable
 {
-    private const int PieceBytes = 256 * 1024;
-    private const byte AllThere = 1;
+    private const int ChunkBytes = 256 * 1024;
+    private const byte CompleteFlag = 1;
 
     private static readonly TimeSpan s_validFor = TimeSpan.FromDays(30);
 
@@ -27,7 +27,7 @@ internal sealed class CopyLink : IDisposable
         // Backdated because the hosts' clocks may differ. The peer is authenticated by fingerprint, not by validity
         // dates.
         _own = new CertificateRequest("CN=ha", key, HashAlgorithmName.SHA256).CreateSelfSigned(now - s_validFor, now + s_validFor);
-        Fingerprint = Of(_own);
+        Fingerprint = FingerprintOf(_own);
     }
 
     /// <summary>The SHA-256 fingerprint by which the peer authenticates this side.</summary>
@@ -35,7 +35,7 @@ internal sealed class CopyLink : IDisposable
 
     /// <summary>Performs the server side of the TLS handshake. Throws if the peer's certificate does not match the
     /// fingerprint.</summary>
-    public async Task<SslStream> Meet(Socket socket, string fingerprint, CancellationToken cancel)
+    public async Task<SslStream> AuthenticateAsServer(Socket socket, string fingerprint, CancellationToken cancel)
     {
         var link = Open(socket, fingerprint);
         await link.AuthenticateAsServerAsync(
@@ -45,7 +45,7 @@ internal sealed class CopyLink : IDisposable
 
     /// <summary>Performs the client side of the TLS handshake. Throws if the peer's certificate does not match the
     /// fingerprint.</summary>
-    public async Task<SslStream> Greet(Socket socket, string fingerprint, CancellationToken cancel)
+    public async Task<SslStream> AuthenticateAsClient(Socket socket, string fingerprint, CancellationToken cancel)
     {
         var link = Open(socket, fingerprint);
         await link.AuthenticateAsClientAsync(
@@ -61,7 +61,7 @@ internal sealed class CopyLink : IDisposable
     /// succeeded.</summary>
     public static async Task Send(Stream from, SslStream link, Func<Task<bool>> endedWell, CancellationToken cancel)
     {
-        var piece = new byte[sizeof(int) + PieceBytes];
+        var piece = new byte[sizeof(int) + ChunkBytes];
         int count;
         while ((count = await from.ReadAsync(piece.AsMemory(sizeof(int)), cancel)) > 0)
         {
@@ -70,7 +70,7 @@ internal sealed class CopyLink : IDisposable
         }
 
         BinaryPrimitives.WriteInt32BigEndian(piece, 0);
-        piece[sizeof(int)] = await endedWell() ? AllThere : (byte)0;
+        piece[sizeof(int)] = await endedWell() ? CompleteFlag : (byte)0;
         await link.WriteAsync(piece.AsMemory(0, sizeof(int) + 1), cancel);
 
         // Wait for the receiver's confirmation: closing the socket before the receiver has read everything can discard
@@ -82,12 +82,12 @@ internal sealed class CopyLink : IDisposable
     /// <returns>True if all data arrived and the sending program succeeded.</returns>
     public static async Task<bool> Receive(SslStream link, Stream to, CancellationToken cancel)
     {
-        var piece = new byte[PieceBytes];
+        var piece = new byte[ChunkBytes];
         while (true)
         {
             await link.ReadExactlyAsync(piece.AsMemory(0, sizeof(int)), cancel);
             var count = BinaryPrimitives.ReadInt32BigEndian(piece);
-            if (count is < 0 or > PieceBytes)
+            if (count is < 0 or > ChunkBytes)
             {
                 return false;
             }
@@ -96,7 +96,7 @@ internal sealed class CopyLink : IDisposable
             if (count == 0)
             {
                 await link.WriteAsync(piece.AsMemory(0, 1), cancel);
-                return piece[0] == AllThere;
+                return piece[0] == CompleteFlag;
             }
 
             await to.WriteAsync(piece.AsMemory(0, count), cancel);
@@ -108,7 +108,8 @@ internal sealed class CopyLink : IDisposable
 
     private static SslStream Open(Socket socket, string fingerprint) => new(
         new NetworkStream(socket, ownsSocket: true), leaveInnerStreamOpen: false,
-        (_, other, _, _) => other is not null && Of(other) == fingerprint);
+        (_, other, _, _) => other is not null && FingerprintOf(other) == fingerprint);
 
-    private static string Of(X509Certificate certificate) => certificate.GetCertHashString(HashAlgorithmName.SHA256);
+    private static string FingerprintOf(X509Certificate certificate) =>
+        certificate.GetCertHashString(HashAlgorithmName.SHA256);
 }

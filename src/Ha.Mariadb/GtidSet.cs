@@ -7,17 +7,17 @@ namespace Ha.Mariadb;
 public sealed record GtidSet
 {
     /// <summary>The empty set.</summary>
-    public static readonly GtidSet Empty = new(Enumerable.Empty<Stretch>());
+    public static readonly GtidSet Empty = new(Enumerable.Empty<Interval>());
 
     // The highest transaction number that a server assigns.
     private const long Highest = long.MaxValue - 1;
 
     // Sorted, with overlapping and adjacent ranges merged.
-    private readonly ValueList<Stretch> _stretches;
+    private readonly ValueList<Interval> _intervals;
 
-    private GtidSet(IEnumerable<Stretch> stretches)
+    private GtidSet(IEnumerable<Interval> stretches)
     {
-        var joined = new List<Stretch>();
+        var joined = new List<Interval>();
         foreach (var next in stretches.OrderBy(one => one.Writer, StringComparer.Ordinal).ThenBy(one => one.First))
         {
             if (joined is [.., var last] && last.Writer == next.Writer && next.First <= last.Last + 1)
@@ -30,30 +30,30 @@ public sealed record GtidSet
             }
         }
 
-        _stretches = joined.ToValueList();
+        _intervals = joined.ToValueList();
     }
 
     /// <summary>True if the set contains no transactions.</summary>
-    public bool IsEmpty => _stretches.IsEmpty;
+    public bool IsEmpty => _intervals.IsEmpty;
 
     /// <summary>The number of transactions in the set.</summary>
-    public ulong Count => _stretches.Aggregate(0UL, (sum, one) => sum + (ulong)(one.Last - one.First + 1));
+    public ulong Count => _intervals.Aggregate(0UL, (sum, one) => sum + (ulong)(one.Last - one.First + 1));
 
     /// <summary>The set in MySQL's syntax, without spaces, such as
     /// "3e11fa47-71ca-11e1-9e33-c80aa9429562:1-5:7".</summary>
-    public string Text => string.Join(',', _stretches.GroupBy(one => one.Writer, StringComparer.Ordinal)
+    public string Text => string.Join(',', _intervals.GroupBy(one => one.Writer, StringComparer.Ordinal)
         .Select(group => group.Key + string.Concat(group.Select(one => one.First == one.Last
             ? string.Create(CultureInfo.InvariantCulture, $":{one.First}")
             : string.Create(CultureInfo.InvariantCulture, $":{one.First}-{one.Last}")))));
 
     /// <summary>Returns every untagged GTID that the given server has assigned or ever can assign.</summary>
-    public static GtidSet AllOf(Guid server) => new([new Stretch(server.ToString(), 1, Highest)]);
+    public static GtidSet AllOf(Guid server) => new([new Interval(server.ToString(), 1, Highest)]);
 
     /// <summary>Parses a GTID set, including the <c>gtid_owned</c> format, which has "#thread" after each number.
     /// Returns null if the text is invalid.</summary>
     public static GtidSet? Parse(string text)
     {
-        var stretches = new List<Stretch>();
+        var stretches = new List<Interval>();
         foreach (var part in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
         {
             var words = part.Split(':');
@@ -72,7 +72,7 @@ public sealed record GtidSet
                 }
                 else if (NumberOf(ends[0]) is { } first && NumberOf(ends[^1]) is { } last && first <= last)
                 {
-                    stretches.Add(new Stretch(writer, first, last));
+                    stretches.Add(new Interval(writer, first, last));
                 }
                 else
                 {
@@ -85,15 +85,15 @@ public sealed record GtidSet
     }
 
     /// <summary>Returns the union of the two sets.</summary>
-    public GtidSet With(GtidSet other) => new(_stretches.Concat(other._stretches));
+    public GtidSet With(GtidSet other) => new(_intervals.Concat(other._intervals));
 
     /// <summary>Returns the transactions of this set that are not in the other set.</summary>
-    public GtidSet Without(GtidSet other) => new(_stretches.SelectMany(other.Outside));
+    public GtidSet Without(GtidSet other) => new(_intervals.SelectMany(other.Outside));
 
-    private IEnumerable<Stretch> Outside(Stretch whole)
+    private IEnumerable<Interval> Outside(Interval whole)
     {
         var next = whole.First;
-        foreach (var own in _stretches.Where(
+        foreach (var own in _intervals.Where(
             one => one.Writer == whole.Writer && one.Last >= whole.First && one.First <= whole.Last))
         {
             if (own.First > next)
@@ -117,5 +117,5 @@ public sealed record GtidSet
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             && number is >= 1 and <= Highest ? number : null;
 
-    private sealed record Stretch(string Writer, long First, long Last);
+    private sealed record Interval(string Writer, long First, long Last);
 }

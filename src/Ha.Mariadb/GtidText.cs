@@ -16,14 +16,14 @@ public static class GtidText
 
     /// <summary>Returns the part of a position that the cluster uses: domain 0 (MariaDB) or the normalized set (MySQL).
     /// Empty if there is none.</summary>
-    public static string Own(string? text) => PartOf(text) is { } part ? string.Join('-', part)
+    public static string Normalize(string? text) => PartOf(text) is { } part ? string.Join('-', part)
         : GtidSet.Parse(text ?? "")?.Text ?? "";
 
     /// <summary>Returns the position of a server that has reached both given positions: the later one (MariaDB) or
     /// their union (MySQL).</summary>
-    public static string Both(string one, string other) =>
+    public static string Merge(string one, string other) =>
         (GtidSet.Parse(one), GtidSet.Parse(other)) is ({ } first, { } second) ? first.With(second).Text
-            : Own(NumberOf(one) >= NumberOf(other) ? one : other);
+            : Normalize(NumberOf(one) >= NumberOf(other) ? one : other);
 
     private static string[]? PartOf(string? text) => (text ?? "").Split(',', StringSplitOptions.TrimEntries)
         .Select(part => part.Split('-'))

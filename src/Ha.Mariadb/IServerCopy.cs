@@ -10,13 +10,13 @@ internal interface IServerCopy
     bool IsHoldingWrites { get; }
 
     /// <summary>Performs the primary's side of copying. Called once in each reconcile pass of the primary.</summary>
-    Task Give(CancellationToken cancel);
+    Task Serve(CancellationToken cancel);
 
     /// <summary>Fills an empty directory with the data of the primary named in the sync record.</summary>
-    /// <returns>The position to pass to <see cref="ServerDialect.BeginCopy"/>, and an error message that is empty on
+    /// <returns>The position to pass to <see cref="ServerDialect.InitCopySql"/>, and an error message that is empty on
     /// success.</returns>
     Task<(string Position, string Error)> Fetch(SyncRecord record, string fresh, CancellationToken cancel);
 
     /// <summary>Removes leftovers of a copy that would interfere with starting the server.</summary>
-    Task ClearUp(CancellationToken cancel);
+    Task CleanUp(CancellationToken cancel);
 }

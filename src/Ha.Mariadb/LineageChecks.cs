@@ -7,7 +7,7 @@ namespace Ha.Mariadb;
 /// <param name="Logged">The transactions in the server's own binlog.</param>
 /// <param name="Received">The transactions received from its current replication source since that source was
 /// configured.</param>
-public sealed record GtidLook(Guid Server, GtidSet Logged, GtidSet Received)
+public sealed record GtidStatus(Guid Server, GtidSet Logged, GtidSet Received)
 {
     /// <summary>All transactions that the server has, whether applied or only received.</summary>
     public GtidSet All => Logged.With(Received);
@@ -22,16 +22,16 @@ public static class LineageChecks
 {
     /// <summary>Returns a primary's lineage: its logged GTIDs plus all future GTIDs of its UUID. Client writes do not
     /// change the result.</summary>
-    public static GtidSet Of(GtidLook primary) => primary.Logged.With(GtidSet.AllOf(primary.Server));
+    public static GtidSet Of(GtidStatus primary) => primary.Logged.With(GtidSet.AllOf(primary.Server));
 
     /// <summary>Returns the server's transactions that are outside the primary's lineage. The server may start
     /// replicating only if there are none.</summary>
-    public static GtidSet Foreign(GtidLook own, GtidSet lineage) => own.All.Without(lineage);
+    public static GtidSet Foreign(GtidStatus own, GtidSet lineage) => own.All.Without(lineage);
 
     /// <summary>Returns the errant transactions, which were written directly on the replica. Received transactions
     /// never count as errant, because a primary can write under another UUID (<c>gtid_next</c>) shortly before its
     /// published lineage includes it.</summary>
-    public static GtidSet Errant(GtidLook own, GtidSet lineage) => own.Logged.Without(lineage).Without(own.Received);
+    public static GtidSet Errant(GtidStatus own, GtidSet lineage) => own.Logged.Without(lineage).Without(own.Received);
 
     /// <summary>Decides whether a MySQL server may be promoted. In addition to having the highest position, it must
     /// have every transaction of the synchronous replicas (voters) of its era that answered the promotion
@@ -57,6 +57,6 @@ public static class LineageChecks
             .FirstOrDefault(one => one.Lacking is { IsEmpty: false });
         return lacking is null ? answer : new PromotionAnswer.No(
             $"{node} has transactions that it lacks ({lacking.Text})",
-            $"bring back {record.Primary}; or accept that loss: crm_attribute -n {view.AcceptanceName} -v {record.Serial}");
+            $"bring back {record.Primary}; or accept that loss: crm_attribute -n {view.AcceptLossOption} -v {record.Serial}");
     }
 }

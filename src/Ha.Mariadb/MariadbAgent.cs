@@ -15,7 +15,7 @@ internal sealed class MariadbAgent(IClusterFacts facts, TimeProvider time, Actio
     public static readonly BuiltInAgent Registration = new()
     {
         Metadata = MariadbSettings.Metadata,
-        Make = around => new MariadbAgent(around.Facts, around.Time, around.Log) { ServerEnded = around.ServerEnded },
+        Create = around => new MariadbAgent(around.Facts, around.Time, around.Log) { ServerEnded = around.ServerEnded },
         CheckFile = MariadbFileChecks.Check,
         InspectHost = MariadbInspection.Of,
         Workload = new("mariadb", 3306, "test", "root", MariadbWorkload.Run, MariadbWorkload.Clean, "MYSQL_PWD"),
@@ -29,26 +29,26 @@ internal sealed class MariadbAgent(IClusterFacts facts, TimeProvider time, Actio
     protected override string UserOf(MariadbSettings settings) => settings.User;
 
     /// <inheritdoc/>
-    protected override ServerAccount AccountOf(MariadbInstance instance) => instance.Scene.Account;
+    protected override ServerAccount AccountOf(MariadbInstance instance) => instance.Server.Account;
 
     /// <inheritdoc/>
-    protected override bool TryTake(MariadbInstance instance, MariadbSettings settings)
+    protected override bool TryUpdateSettings(MariadbInstance instance, MariadbSettings settings)
     {
-        if (instance.Scene.Settings.Data != settings.Data)
+        if (instance.Server.Settings.Data != settings.Data)
         {
             return false;
         }
 
-        instance.Scene.Take(settings);
+        instance.Server.UpdateSettings(settings);
         return true;
     }
 
     /// <inheritdoc/>
-    protected override MariadbInstance Make(
-        MariadbSettings settings, ServerAccount account, InstanceFacts own, TimeProvider clock, Action<string> tell,
+    protected override MariadbInstance CreateInstance(
+        MariadbSettings settings, ServerAccount account, InstanceFacts own, TimeProvider clock, Action<string> writeLog,
         Action ended) =>
-        new(new MariadbScene(settings, account, own, clock, tell), ended);
+        new(new MariadbServer(settings, account, own, clock, writeLog), ended);
 
     /// <inheritdoc/>
-    protected override bool IsExpected(Exception failure) => MariadbScene.IsExpected(failure);
+    protected override bool IsExpected(Exception failure) => MariadbServer.IsExpected(failure);
 }

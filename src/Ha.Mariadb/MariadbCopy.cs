@@ -11,7 +11,7 @@ namespace Ha.Mariadb;
 /// <summary>Copies a MariaDB primary's data with mariadb-backup. The node that needs the copy requests it and listens
 /// on a port; the primary's agent connects and streams the backup. The two sides exchange certificate fingerprints
 /// through node attributes.</summary>
-internal sealed class MariadbCopy(MariadbScene scene) : IServerCopy
+internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
 {
     /// <summary>The attribute with which a node requests a copy. Its value is the node's certificate
     /// fingerprint.</summary>
@@ -24,9 +24,9 @@ internal sealed class MariadbCopy(MariadbScene scene) : IServerCopy
     private const string Backup = "/usr/bin/mariadb-backup";
     private const string Unpack = "/usr/bin/mbstream";
 
-    private static readonly TimeSpan s_meetTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_prepareTimeout = TimeSpan.FromHours(12);
-    private static readonly TimeSpan s_lookInterval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(200);
     private static readonly Dictionary<string, string> s_noEnvironment = new(StringComparer.Ordinal);
 
     // The file in which a backup records its binlog position. It was renamed in MariaDB 11.
@@ -36,30 +36,30 @@ internal sealed class MariadbCopy(MariadbScene scene) : IServerCopy
     private string _answered = "";
 
     /// <summary>Returns an error message if the backup tools are not installed on this host, otherwise empty.</summary>
-    public static string Missing() => Array.Find([Backup, Unpack], path => !File.Exists(path)) is { } absent
+    public static string CheckInstalled() => Array.Find([Backup, Unpack], path => !File.Exists(path)) is { } absent
         ? $"{absent} does not exist: install mariadb-backup" : "";
 
     /// <summary>Starts sending a copy in the background if a node has requested one. Only one copy runs at a
     /// time.</summary>
-    public async Task Give(CancellationToken cancel)
+    public async Task Serve(CancellationToken cancel)
     {
-        var cluster = scene.Facts.Cluster;
-        var wish = cluster.Members.Where(node => node != cluster.Self)
-            .Select(node => (Node: node, Fingerprint: scene.Facts.Said(node, Wanted)))
+        var cluster = server.Facts.Cluster;
+        var request = cluster.Members.Where(node => node != cluster.Self)
+            .Select(node => (Node: node, Fingerprint: server.Facts.Published(node, Wanted)))
             .FirstOrDefault(one => one.Fingerprint is not null);
-        if (!_giving.IsCompleted || wish.Fingerprint == _answered)
+        if (!_giving.IsCompleted || request.Fingerprint == _answered)
         {
             return;
         }
 
-        _answered = wish.Fingerprint ?? "";
-        if (wish.Fingerprint is { } fingerprint)
+        _answered = request.Fingerprint ?? "";
+        if (request.Fingerprint is { } fingerprint)
         {
-            _giving = Task.Run(() => Give(wish.Node, fingerprint, cancel), CancellationToken.None);
+            _giving = Task.Run(() => ServeNode(request.Node, fingerprint, cancel), CancellationToken.None);
         }
         else
         {
-            await scene.Facts.Say(Given, null, cancel);
+            await server.Facts.Publish(Given, null, cancel);
         }
     }
 
@@ -67,7 +67,7 @@ internal sealed class MariadbCopy(MariadbScene scene) : IServerCopy
     public bool IsHoldingWrites => false;
 
     /// <inheritdoc/>
-    public Task ClearUp(CancellationToken cancel) => Task.CompletedTask;
+    public Task CleanUp(CancellationToken cancel) => Task.CompletedTask;
 
     /// <inheritdoc/>
     public async Task<(string Position, string Error)> Fetch(SyncRecord record, string fresh, CancellationToken cancel)
@@ -77,27 +77,27 @@ internal sealed class MariadbCopy(MariadbScene scene) : IServerCopy
             var error = await Receive(record.Primary, fresh, cancel);
             error = error.Length > 0 ? error : await Prepare(fresh, cancel);
             return error.Length > 0 ? ("", error)
-                : scene.Account.Files(() => PositionIn(fresh)) is { Length: > 0 } position ? (position, "")
+                : server.Account.Impersonate(() => PositionIn(fresh)) is { Length: > 0 } position ? (position, "")
                 : ("", "the copy does not say where it ends in the primary's log");
         }
         finally
         {
-            await scene.Facts.Say(Wanted, null, CancellationToken.None);
+            await server.Facts.Publish(Wanted, null, CancellationToken.None);
         }
     }
 
     /// <summary>True if the exception is an expected failure of a copy rather than a bug.</summary>
     public static bool IsExpected(Exception e) =>
-        MariadbScene.IsExpected(e) || e is AuthenticationException or System.ComponentModel.Win32Exception;
+        MariadbServer.IsExpected(e) || e is AuthenticationException or System.ComponentModel.Win32Exception;
 
     private async Task<string> Receive(string primary, string fresh, CancellationToken cancel)
     {
-        using var link = new CopyLink(scene.Time);
-        using var listener = new TcpListener(AddressOf(scene.Facts.Cluster), scene.Settings.CopyPort);
+        using var link = new CopyLink(server.Time);
+        using var listener = new TcpListener(AddressOf(server.Facts.Cluster), server.Settings.CopyPort);
         listener.Start();
-        await scene.Facts.Say(Wanted, link.Fingerprint, cancel);
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        patience.CancelAfter(s_meetTimeout);
+        await server.Facts.Publish(Wanted, link.Fingerprint, cancel);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        deadline.CancelAfter(s_connectTimeout);
         try
         {
             string other;
@@ -114,15 +114,15 @@ internal sealed class MariadbCopy(MariadbScene scene) : IServerCopy
                     break;
                 }
 
-                await scene.Facts.Cluster.NextChange(patience.Token);
+                await server.Facts.Cluster.NextChange(deadline.Token);
             }
 
-            using var socket = await listener.AcceptSocketAsync(patience.Token);
-            await using var stream = await link.Meet(socket, other, patience.Token);
-            patience.CancelAfter(Timeout.InfiniteTimeSpan);
-            using var unpack = PipedProgram.Start(scene.Account, [Unpack, "-x", "-C", fresh]);
+            using var socket = await listener.AcceptSocketAsync(deadline.Token);
+            await using var stream = await link.AuthenticateAsServer(socket, other, deadline.Token);
+            deadline.CancelAfter(Timeout.InfiniteTimeSpan);
+            using var unpack = PipedProgram.Start(server.Account, [Unpack, "-x", "-C", fresh]);
             var isWhole = await CopyLink.Receive(stream, unpack.Input, cancel);
-            var error = await unpack.End(cancel);
+            var error = await unpack.WaitForExit(cancel);
             return error.Length > 0 ? $"the copy cannot be written: {error}"
                 : isWhole ? "" : $"{primary} could not copy all of its data; its notes say why";
         }
@@ -130,17 +130,17 @@ internal sealed class MariadbCopy(MariadbScene scene) : IServerCopy
         {
             return string.Create(
                 CultureInfo.InvariantCulture,
-                $"{primary} did not bring a copy within {s_meetTimeout.TotalSeconds} s; is port {scene.Settings.CopyPort} open here?");
+                $"{primary} did not bring a copy within {s_connectTimeout.TotalSeconds} s; is port {server.Settings.CopyPort} open here?");
         }
     }
 
     private string[]? OfferOf(string primary, string fingerprint) =>
-        scene.Facts.Said(primary, Given)?.Split(' ', 3) is { } offer && offer[0] == fingerprint ? offer : null;
+        server.Facts.Published(primary, Given)?.Split(' ', 3) is { } offer && offer[0] == fingerprint ? offer : null;
 
     private async Task<string> Prepare(string fresh, CancellationToken cancel)
     {
         // The prepare step must not be skipped: a server also starts on an unprepared backup, and appears healthy.
-        var end = await scene.Account.Run(
+        var end = await server.Account.Run(
             Backup, ["--prepare", $"--target-dir={fresh}"], s_noEnvironment, s_prepareTimeout, cancel);
         return end.ExitCode == 0 ? "" : SafeText.Of(
             $"mariadb-backup could not prepare the copy: {end.Errors.Trim().Split('\n')[^1]}");
@@ -150,55 +150,55 @@ internal sealed class MariadbCopy(MariadbScene scene) : IServerCopy
         .Select(name => Path.Combine(fresh, name))
         .Where(File.Exists)
         .Select(path => File.ReadAllText(path).Trim().Split('\t'))
-        .Select(fields => fields.Length > 2 ? GtidText.Own(fields[2]) : "")
+        .Select(fields => fields.Length > 2 ? GtidText.Normalize(fields[2]) : "")
         .FirstOrDefault("");
 
-    private async Task Give(string node, string wanted, CancellationToken cancel)
+    private async Task ServeNode(string node, string wanted, CancellationToken cancel)
     {
-        var error = Missing();
+        var error = CheckInstalled();
         try
         {
             if (error.Length == 0)
             {
-                scene.Log($"gives {node} a copy of its data");
+                server.Log($"gives {node} a copy of its data");
                 error = await Send(node, wanted, cancel);
-                scene.Log(error.Length == 0 ? $"{node} has a copy" : error);
+                server.Log(error.Length == 0 ? $"{node} has a copy" : error);
             }
         }
         catch (Exception e) when (IsExpected(e) || e is OperationCanceledException)
         {
             error = SafeText.Of(e.Message);
-            scene.Log($"{node} has no copy: {error}");
+            server.Log($"{node} has no copy: {error}");
         }
 
-        await scene.Facts.Say(Given, error.Length == 0 ? null : $"{wanted} no {error}", CancellationToken.None);
+        await server.Facts.Publish(Given, error.Length == 0 ? null : $"{wanted} no {error}", CancellationToken.None);
     }
 
     private async Task<string> Send(string node, string wanted, CancellationToken cancel)
     {
-        using var link = new CopyLink(scene.Time);
-        await scene.Facts.Say(Given, $"{wanted} yes {link.Fingerprint}", cancel);
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        patience.CancelAfter(s_meetTimeout);
+        using var link = new CopyLink(server.Time);
+        await server.Facts.Publish(Given, $"{wanted} yes {link.Fingerprint}", cancel);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        deadline.CancelAfter(s_connectTimeout);
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(
-            scene.Facts.Cluster.AddressOf(node), scene.Settings.CopyPort, patience.Token);
-        await using var stream = await link.Greet(socket, wanted, patience.Token);
+            server.Facts.Cluster.AddressOf(node), server.Settings.CopyPort, deadline.Token);
+        await using var stream = await link.AuthenticateAsClient(socket, wanted, deadline.Token);
         using var backup = PipedProgram.Start(
-            scene.Account,
+            server.Account,
             [
-                Backup, .. scene.Settings.ConfigFile is { } file ? [$"--defaults-file={file}"] : Array.Empty<string>(),
-                "--backup", "--stream=mbstream", $"--datadir={scene.Settings.Data}", $"--socket={scene.Settings.Socket}",
-                $"--user={scene.Settings.User}", "--target-dir=/tmp",
+                Backup, .. server.Settings.ConfigFile is { } file ? [$"--defaults-file={file}"] : Array.Empty<string>(),
+                "--backup", "--stream=mbstream", $"--datadir={server.Settings.Data}", $"--socket={server.Settings.Socket}",
+                $"--user={server.Settings.User}", "--target-dir=/tmp",
             ]);
         var error = "";
         var sending = CopyLink.Send(
             backup.Output, stream,
-            async () => (error = await backup.End(cancel)).Length == 0, cancel);
+            async () => (error = await backup.WaitForExit(cancel)).Length == 0, cancel);
         while (!sending.IsCompleted)
         {
-            await new WaitingCommits(scene).Free(cancel);
-            await Task.WhenAny(sending, Task.Delay(s_lookInterval, scene.Time, cancel));
+            await new WaitingCommits(server).Free(cancel);
+            await Task.WhenAny(sending, Task.Delay(s_pollInterval, server.Time, cancel));
         }
 
         await sending;

@@ -2,20 +2,21 @@ namespace Ha.Mariadb;
 
 /// <summary>Demotes or stops a server without confirming commits that no replica has. If commits are still waiting for
 /// a replica, the server is killed, so that their clients never receive a success.</summary>
-internal sealed class MariadbDemotion(MariadbScene scene)
+internal sealed class MariadbDemotion(MariadbServer server)
 {
-    private static readonly TimeSpan s_tellTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_publishTimeout = TimeSpan.FromSeconds(2);
 
     // Commits finish within milliseconds if a replica is connected. Without a replica they would wait forever.
     private static readonly TimeSpan s_waitTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>Publishes that this node is no longer the primary, together with its new promotion score.</summary>
-    public async Task TellNoPrimary(int? score)
+    public async Task PublishDemotion(int? score)
     {
-        using var patience = new CancellationTokenSource(s_tellTimeout, scene.Time);
+        using var deadline = new CancellationTokenSource(s_publishTimeout, server.Time);
         try
         {
-            await Task.WhenAll(scene.Facts.Score(score, patience.Token), scene.Facts.SayNoPrimary(patience.Token));
+            await Task.WhenAll(
+                server.Facts.PublishScore(score, deadline.Token), server.Facts.ClearPrimary(deadline.Token));
         }
         catch (OperationCanceledException)
         {
@@ -30,17 +31,17 @@ internal sealed class MariadbDemotion(MariadbScene scene)
     {
         if (!await MakeReadOnly(limit))
         {
-            return await scene.End(isClean: false, limit / 2);
+            return await server.Terminate(isClean: false, limit / 2);
         }
 
-        using var patience = new CancellationTokenSource(s_tellTimeout, scene.Time);
+        using var deadline = new CancellationTokenSource(s_publishTimeout, server.Time);
         try
         {
-            if (scene.Facts.Record is { } record && record.Primary == scene.Facts.Cluster.Self
-                && await scene.Report(patience.Token) is { } own
-                && (own.IsAtRest || scene.Last is { IsStill: true }))
+            if (server.Facts.Record is { } record && record.Primary == server.Facts.Cluster.Self
+                && await server.GetDataReport(deadline.Token) is { } own
+                && (own.IsAtRest || server.LastStatus is { IsQuiesced: true }))
             {
-                await scene.Facts.AnswerAtEnd(record, own with { IsAtRest = true }, patience.Token);
+                await server.Facts.PublishFinalPosition(record, own with { IsAtRest = true }, deadline.Token);
             }
         }
         catch (OperationCanceledException)
@@ -55,61 +56,62 @@ internal sealed class MariadbDemotion(MariadbScene scene)
     /// <returns>False if the server process could not be killed.</returns>
     public async Task<bool> Stop(TimeSpan limit)
     {
-        if (!scene.Process.Find())
+        if (!server.Process.Find())
         {
-            return await scene.End(isClean: false, limit);
+            return await server.Terminate(isClean: false, limit);
         }
 
-        var look = await scene.Look(CancellationToken.None);
-        var isAtRest = look switch
+        var status = await server.QueryStatus(CancellationToken.None);
+        var isAtRest = status switch
         {
             null => false,
             { IsReadOnly: false } or { IsWaiting: true } => await Demote(limit / 2)
-                && scene.Process.IsAlive(),
-            _ => (await scene.StopReceiving(CancellationToken.None)).Length == 0
-                && (await scene.Apply(limit / 4, CancellationToken.None)).Length == 0,
+                && server.Process.IsAlive(),
+            _ => (await server.StopReceiving(CancellationToken.None)).Length == 0
+                && (await server.WaitUntilApplied(limit / 4, CancellationToken.None)).Length == 0,
         };
-        if (isAtRest && scene.IsComplete && scene.Folder.Mark is { } mark
-            && await scene.Look(CancellationToken.None) is { } last
-            && scene.Lineage.Errant(last).Length == 0)
+        if (isAtRest && server.IsComplete && server.DataDirectory.Marker is { } mark
+            && await server.QueryStatus(CancellationToken.None) is { } last
+            && server.Lineage.Errant(last).Length == 0)
         {
-            scene.Folder.Write(mark with { Run = DataMark.Rest, Gtid = GtidText.Both(last.Logged, last.Applied) });
+            server.DataDirectory.Write(
+                mark with { Run = MariadbMarker.Clean, Gtid = GtidText.Merge(last.Logged, last.Applied) });
         }
 
         if (isAtRest)
         {
-            await scene.StopApplying(CancellationToken.None);
+            await server.StopApplying(CancellationToken.None);
         }
 
         // An unresponsive replica may be in crash recovery, so it is shut down cleanly to avoid repeating the recovery.
         // A primary is killed instead, because a clean shutdown would complete commits that are still waiting for a
         // replica.
-        var isClean = isAtRest || (look is null ? scene.Facts.Record?.Primary != scene.Facts.Cluster.Self
-            : look is { IsReadOnly: true, IsWaiting: false });
-        return await scene.End(isClean, limit / 2);
+        var isClean = isAtRest || (status is null ? server.Facts.Record?.Primary != server.Facts.Cluster.Self
+            : status is { IsReadOnly: true, IsWaiting: false });
+        return await server.Terminate(isClean, limit / 2);
     }
 
     private async Task<bool> MakeReadOnly(TimeSpan limit)
     {
         var patience = limit / 3 < s_waitTimeout ? limit / 3 : s_waitTimeout;
-        if (!scene.Process.Find())
+        if (!server.Process.Find())
         {
             return false;
         }
 
-        if (await scene.Do(sql => sql.Seal, patience, CancellationToken.None)
+        if (await server.Execute(sql => sql.Seal, patience, CancellationToken.None)
             is { Length: > 0 })
         {
-            scene.Log("the server does not end its writes in time: it is killed");
+            server.Log("the server does not end its writes in time: it is killed");
             return false;
         }
 
         // Disconnect the clients so that they notice the demotion immediately rather than at their next write.
-        await scene.SendClientsAway(CancellationToken.None);
+        await server.DisconnectClients(CancellationToken.None);
 
         // MySQL takes a second to disable semi-sync while replicas are connected, so that is left to the next reconcile
         // pass.
-        return scene.Last is { Dialect.SealsAll: true }
-            || (await scene.Do(sql => $"set global {sql.Waiting} = 0", CancellationToken.None)).Length == 0;
+        return server.LastStatus is { Dialect.SealsAll: true }
+            || (await server.Execute(sql => $"set global {sql.SemiSyncPrimary} = 0", CancellationToken.None)).Length == 0;
     }
 }

@@ -8,50 +8,50 @@ internal sealed class MariadbDialect : ServerDialect
 {
     public override string Replica => "slave";
 
-    public override string Acknowledging => "rpl_semi_sync_slave_enabled";
+    public override string SemiSyncReplica => "rpl_semi_sync_slave_enabled";
 
-    public override string Waiting => "rpl_semi_sync_master_enabled";
+    public override string SemiSyncPrimary => "rpl_semi_sync_master_enabled";
 
     public override string Seal => "set global read_only = 1";
 
     public override bool SealsAll => false;
 
-    public override string LookText =>
+    public override string StatusSql =>
         "select @@global.read_only closed, @@global.gtid_binlog_pos logged, @@global.gtid_slave_pos applied, "
-        + $"@@global.{Acknowledging} acknowledging, @@global.{Waiting} waiting, @@global.pid_file pid; show slave status";
+        + $"@@global.{SemiSyncReplica} acknowledging, @@global.{SemiSyncPrimary} waiting, @@global.pid_file pid; show slave status";
 
-    public override string CompletedText =>
+    public override string CommitCountSql =>
         "select concat_ws(' ', (select count(*) from information_schema.processlist "
         + "where state like 'Waiting for semi-sync ACK%'), @@global.gtid_binlog_pos)";
 
-    public override string? LingeringText => null;
+    public override string? IdleWorkersSql => null;
 
-    public override string StuckText =>
+    public override string StuckCommitSql =>
         "select concat('kill query id ', query_id) from information_schema.processlist where state like 'Waiting for semi-sync ACK%' and time >= 3";
 
     public override string WaitFunction => "master_gtid_wait";
 
-    public override MariadbLook LookOf(IReadOnlyDictionary<string, string> said) => new(
+    public override MariadbStatus ParseStatus(IReadOnlyDictionary<string, string> said) => new(
         this, IsOn(said["closed"]), IsOn(said["closed"]), said["logged"], said["applied"], IsOn(said["acknowledging"]),
         IsOn(said["waiting"]),
-        !said.TryGetValue("Master_Host", out var host) ? null : new SourceLook(
+        !said.TryGetValue("Master_Host", out var host) ? null : new ReplicaThreadStatus(
             host, said["Slave_IO_Running"], said["Slave_SQL_Running"], said["Gtid_IO_Pos"], ErrorOf(said, "IO"), ErrorOf(said, "SQL")),
-        said["pid"].EndsWith(NumberFile, StringComparison.Ordinal), Sets: null);
+        said["pid"].EndsWith(PidFile, StringComparison.Ordinal), Sets: null);
 
-    public override string Follow(MariadbSettings settings, string address, MariadbLook look) =>
-        (GtidText.NumberOf(look.Logged) > GtidText.NumberOf(look.Applied)
+    public override string ChangeSourceSql(MariadbSettings settings, string address, MariadbStatus status) =>
+        (GtidText.NumberOf(status.Logged) > GtidText.NumberOf(status.Applied)
             ? "set global gtid_slave_pos = @@global.gtid_binlog_pos; " : "")
         + $"change master to master_host = {Quoted(address)}, master_port = {settings.Port}, "
         + $"master_user = {Quoted(settings.ReplicationUser)}, master_password = {Quoted(settings.ReplicationPassword ?? "")}, "
         + "master_use_gtid = slave_pos, master_connect_retry = 1, master_heartbeat_period = 2";
 
-    public override string MakeUser(MariadbSettings settings, uint primaryId) =>
+    public override string CreateUserSql(MariadbSettings settings, uint primaryId) =>
         $"set session server_id = {primaryId}; {UserText(settings, "replication slave")}";
 
-    public override string BeginCopy(string position) =>
+    public override string InitCopySql(string position) =>
         $"reset master; set global gtid_binlog_state = {Quoted(position)}; set global gtid_slave_pos = {Quoted(position)}";
 
-    public override string? FirstStatements(MariadbSettings settings) => null;
+    public override string? InitFileSql(MariadbSettings settings) => null;
 
     public override IEnumerable<string> Options(
         MariadbSettings settings, bool isWhole, IReadOnlyList<string> configured) =>
@@ -68,9 +68,10 @@ internal sealed class MariadbDialect : ServerDialect
         .. ValueOf(configured, "log-bin") is null ? ["--log-bin=ha-bin"] : Array.Empty<string>(),
     ];
 
-    public override string Refusal(Version version, MariadbSettings settings) => MariadbVersions.Refusal(version);
+    public override string CheckVersion(Version version, MariadbSettings settings) =>
+        MariadbVersions.CheckVersion(version);
 
-    public override string CopyRefusal(IReadOnlyList<string> configured) => MariadbCopy.Missing();
+    public override string CheckCopySupport(IReadOnlyList<string> configured) => MariadbCopy.CheckInstalled();
 
-    public override IServerCopy CopyFor(MariadbScene scene) => new MariadbCopy(scene);
+    public override IServerCopy CopyFor(MariadbServer server) => new MariadbCopy(server);
 }

@@ -18,7 +18,7 @@ public static class MariadbInspection
     public const string NoReplica = "HA2141";
 
     /// <summary>Diagnostic code: the data directory or its owning account cannot be used.</summary>
-    public const string WrongFolder = "HA2144";
+    public const string BadDataDirectory = "HA2144";
 
     /// <summary>Diagnostic code: an enabled systemd unit would also start the server.</summary>
     public const string OtherStarter = "HA2160";
@@ -32,7 +32,7 @@ public static class MariadbInspection
     /// <summary>Diagnostic code: data cannot be copied to or from this host.</summary>
     public const string NoCopy = "HA2164";
 
-    private const string UnitFolder = "/etc/systemd/system";
+    private const string UnitDirectory = "/etc/systemd/system";
 
     private static readonly string[] s_units = ["mariadb.socket", "mariadb.service", "mysql.service", "mysqld.service"];
 
@@ -48,18 +48,18 @@ public static class MariadbInspection
         var (account, error) = ServerAccount.Find(settings.User);
         if (account is null)
         {
-            return [new HostFinding(WrongFolder, error, "install mariadb-server or mysql-server on this host, or set user")];
+            return [new HostFinding(BadDataDirectory, error, "install mariadb-server or mysql-server on this host, or set user")];
         }
 
-        var programs = new MariadbPrograms(settings, account, new MariadbFolder(settings, account, ""), "");
-        if (await programs.Missing(cancel) is { Length: > 0 } missing)
+        var programs = new MariadbPrograms(settings, account, new MariadbDataDirectory(settings, account, ""), "");
+        if (await programs.CheckInstalled(cancel) is { Length: > 0 } missing)
         {
             return [new HostFinding(NoServer, missing, "")];
         }
 
         var findings = new List<HostFinding>();
-        var configured = await programs.Configured(cancel);
-        if (programs.Dialect.CopyRefusal(configured) is { Length: > 0 } noCopy)
+        var configured = await programs.ConfiguredOptions(cancel);
+        if (programs.Dialect.CheckCopySupport(configured) is { Length: > 0 } noCopy)
         {
             findings.Add(new HostFinding(NoCopy, $"no data can be copied from or to this host: {noCopy}", ""));
         }
@@ -69,11 +69,11 @@ public static class MariadbInspection
         if (Directory.Exists(settings.Data) && account.Owns(settings.Data) == false)
         {
             findings.Add(new HostFinding(
-                WrongFolder, $"{settings.Data} is not {account.Name}'s: the server does not start", $"chown -R {account.Name}: {settings.Data}"));
+                BadDataDirectory, $"{settings.Data} is not {account.Name}'s: the server does not start", $"chown -R {account.Name}: {settings.Data}"));
         }
 
         findings.AddRange(await Tables(settings, account, cancel));
-        var refusals = await Task.WhenAll(nodes.Select(node => Refusal(settings, node, cancel)));
+        var refusals = await Task.WhenAll(nodes.Select(node => CheckLogin(settings, node, cancel)));
         return findings.Concat(refusals.OfType<HostFinding>()).ToValueList();
     }
 
@@ -96,7 +96,7 @@ public static class MariadbInspection
 
     private static IEnumerable<HostFinding> Units()
     {
-        var enabled = !Directory.Exists(UnitFolder) ? [] : Directory.GetDirectories(UnitFolder, "*.wants")
+        var enabled = !Directory.Exists(UnitDirectory) ? [] : Directory.GetDirectories(UnitDirectory, "*.wants")
             .SelectMany(folder =>
                 s_units.Where(unit => new FileInfo(Path.Combine(folder, unit)).LinkTarget is not null))
             .Distinct(StringComparer.Ordinal).ToList();
@@ -115,7 +115,7 @@ public static class MariadbInspection
         {
             using var session = File.Exists(settings.Socket)
                 ? await MariadbSession.Open(settings, account) : null;
-            var tables = session is null ? [] : await session.Texts(
+            var tables = session is null ? [] : await session.QueryColumn(
                 "select concat(table_schema, '.', table_name) from information_schema.tables where table_type = 'BASE TABLE' and "
                 + "engine <> 'InnoDB' and table_schema not in ('mysql', 'sys', 'performance_schema', 'information_schema') order by 1 limit 5",
                 cancel);
@@ -126,13 +126,13 @@ public static class MariadbInspection
                     "alter table ... engine = InnoDB"),
             ];
         }
-        catch (Exception e) when (MariadbScene.IsExpected(e))
+        catch (Exception e) when (MariadbServer.IsExpected(e))
         {
             return [];
         }
     }
 
-    private static async Task<HostFinding?> Refusal(
+    private static async Task<HostFinding?> CheckLogin(
         MariadbSettings settings, (string Node, string Address) node, CancellationToken cancel)
     {
         using var connection = new MySqlConnection(new MySqlConnectionStringBuilder
@@ -159,7 +159,7 @@ public static class MariadbInspection
                 + $"create user if not exists {settings.ReplicationUser}; alter user {settings.ReplicationUser} identified by '...'; "
                 + $"grant replication slave on *.* to {settings.ReplicationUser}");
         }
-        catch (Exception e) when (MariadbScene.IsExpected(e))
+        catch (Exception e) when (MariadbServer.IsExpected(e))
         {
             // The server on that node is not running or is still starting, which is not a finding.
             return null;

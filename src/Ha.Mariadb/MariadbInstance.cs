@@ -13,57 +13,58 @@ internal sealed class MariadbInstance : IDatabaseInstance
     // the base score and above the number of nodes.
     private const int FreshHandicap = 50;
 
-    private const string Stranger =
+    private const string ForeignServerError =
         "a server runs that the cluster did not start: systemctl disable --now mariadb.socket mariadb (or mysql)";
 
-    private static readonly TimeSpan s_lookInterval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan s_readyInterval = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan s_lowerTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_killTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly MariadbScene _scene;
+    private readonly MariadbServer _server;
     private readonly MariadbFollower _follower;
-    private readonly MariadbCare _care;
+    private readonly MariadbPrimaryLoop _primaryLoop;
     private readonly MariadbPromotion _promotion;
     private readonly MariadbDemotion _demotion;
-    private readonly ServerTurns _turns = new();
+    private readonly ServerLock _serverLock = new();
     private readonly HashSet<string> _answered = new(StringComparer.Ordinal);
     private readonly Action _ended;
     private volatile ServerRole _wanted = ServerRole.Stopped;
     private volatile string _failure = "";
-    private long _lookedAt;
+    private long _polledAt;
     private int _watched;
 
     /// <summary>Creates the instance and starts its reconcile loop.</summary>
     /// <param name="ended">Called when the server process exits, so that a monitor runs immediately.</param>
-    public MariadbInstance(MariadbScene scene, Action ended)
+    public MariadbInstance(MariadbServer server, Action ended)
     {
-        (_scene, _ended, _follower, _care) = (scene, ended, new MariadbFollower(scene), new MariadbCare(scene));
-        (_promotion, _demotion) = (new MariadbPromotion(scene), new MariadbDemotion(scene));
-        _ = Task.Run(() => _turns.Watch(
-            scene.Facts.Cluster, scene.Time, Round,
-            () => s_lookInterval,
-            MariadbScene.IsExpected, scene.Log));
+        (_server, _ended, _follower, _primaryLoop) =
+            (server, ended, new MariadbFollower(server), new MariadbPrimaryLoop(server));
+        (_promotion, _demotion) = (new MariadbPromotion(server), new MariadbDemotion(server));
+        _ = Task.Run(() => _serverLock.RunLoop(
+            server.Facts.Cluster, server.Time, Reconcile,
+            () => s_pollInterval,
+            MariadbServer.IsExpected, server.Log));
     }
 
-    public MariadbScene Scene => _scene;
+    public MariadbServer Server => _server;
 
     /// <inheritdoc/>
-    public Task<string> Missing(CancellationToken cancel) => _scene.Programs.Missing(cancel);
+    public Task<string> CheckInstalled(CancellationToken cancel) => _server.Programs.CheckInstalled(cancel);
 
     /// <summary>Starts the server as a replica. May return before the server is running, because a former primary may
     /// have to wait for the new primary, whose promotion must not be blocked by this action.</summary>
     public async Task<(int Code, string Reason)> Start(TimeSpan limit, CancellationToken cancel)
     {
-        if (await _scene.Programs.Missing(cancel) is { Length: > 0 } missing)
+        if (await _server.Programs.CheckInstalled(cancel) is { Length: > 0 } missing)
         {
             return (NotInstalled, missing);
         }
 
-        using var turn = await _turns.Take(cancel);
-        if (_scene.Process.Find()
-            && await _scene.Look(cancel) is not { IsOurs: true, IsReadOnly: true })
+        using var locked = await _serverLock.Acquire(cancel);
+        if (_server.Process.Find()
+            && await _server.QueryStatus(cancel) is not { IsOurs: true, IsReadOnly: true })
         {
-            _scene.Log("a server runs that the cluster did not start, or that accepts writes: it is ended");
+            _server.Log("a server runs that the cluster did not start, or that accepts writes: it is ended");
             if (!await _demotion.Stop(limit / 2))
             {
                 return (Failed, "a server runs here, and cannot be ended");
@@ -71,11 +72,11 @@ internal sealed class MariadbInstance : IDatabaseInstance
         }
 
         _failure = "";
-        _follower.Begin();
+        _follower.Reset();
         _wanted = ServerRole.Standby;
         var step = _follower.Plan();
         var isStarting = step is MariadbJoinStep.StartWhole or MariadbJoinStep.StartToFollow;
-        if ((isStarting || step == MariadbJoinStep.Refuse) && !_scene.Process.IsAlive()
+        if ((isStarting || step == MariadbJoinStep.Refuse) && !_server.Process.IsAlive()
             && await _follower.Step(cancel) is { Length: > 0 } error)
         {
             return (isStarting ? Failed : NotInstalled, error);
@@ -83,32 +84,32 @@ internal sealed class MariadbInstance : IDatabaseInstance
 
         // Wait for a normal startup only. Copying data, waiting for a primary and a long crash recovery continue in the
         // background.
-        var began = _scene.Time.GetTimestamp();
-        while (isStarting && _scene.Time.GetElapsedTime(began) < limit / 2
-            && await _scene.Look(cancel) is null)
+        var began = _server.Time.GetTimestamp();
+        while (isStarting && _server.Time.GetElapsedTime(began) < limit / 2
+            && await _server.QueryStatus(cancel) is null)
         {
-            if (!_scene.Process.Find())
+            if (!_server.Process.Find())
             {
-                return _scene.Folder.Space().Length > 0 || _follower.GivesUpItsLog() ? (Ok, "")
-                    : (Failed, $"the server ended as it started: {_scene.Folder.LastWords()}");
+                return _server.DataDirectory.DiskWarning().Length > 0 || _follower.DetectTruncateFailure() ? (Ok, "")
+                    : (Failed, $"the server ended as it started: {_server.DataDirectory.ReadLastError()}");
             }
 
-            await Task.Delay(s_readyInterval, _scene.Time, cancel);
+            await Task.Delay(s_readyInterval, _server.Time, cancel);
         }
 
-        await Round(cancel);
+        await Reconcile(cancel);
         return (Ok, "");
     }
 
     /// <summary>Stops the server.</summary>
     public async Task<(int Code, string Reason)> Stop(TimeSpan limit)
     {
-        using var turn = await _turns.Interrupt();
+        using var locked = await _serverLock.Interrupt();
         _wanted = ServerRole.Stopped;
-        var telling = _demotion.TellNoPrimary(score: null);
+        var publishing = _demotion.PublishDemotion(score: null);
         var isGone = await _demotion.Stop(limit * 0.9);
-        await telling;
-        await _follower.SaySilent(CancellationToken.None);
+        await publishing;
+        await _follower.PublishNotAcking(CancellationToken.None);
         return isGone ? (Ok, "") : (Failed, "the server's process cannot be ended");
     }
 
@@ -116,47 +117,47 @@ internal sealed class MariadbInstance : IDatabaseInstance
     /// for a replica.</summary>
     public async Task<(int Code, string Reason)> Demote(TimeSpan limit)
     {
-        if (_wanted != ServerRole.Primary && _scene.Last is not { IsReadOnly: false } && _scene.Process.Find())
+        if (_wanted != ServerRole.Primary && _server.LastStatus is not { IsReadOnly: false } && _server.Process.Find())
         {
             return (Ok, "");
         }
 
-        using var turn = await _turns.Interrupt();
+        using var locked = await _serverLock.Interrupt();
         _wanted = ServerRole.Standby;
 
         // If the server's exit was already published as the Unfit score, keep that score until the server replicates
         // again. Changing it would cost another cluster commit while clients wait for the failover.
-        var score = _scene.Facts.ScoreOf(_scene.Facts.Cluster.Self) == PromotionScoreMachine.Unfit
-            ? PromotionScoreMachine.Unfit : (int?)null;
-        var telling = _demotion.TellNoPrimary(score);
+        var score = _server.Facts.ScoreOf(_server.Facts.Cluster.Self) == PromotionScoreRules.Unfit
+            ? PromotionScoreRules.Unfit : (int?)null;
+        var publishing = _demotion.PublishDemotion(score);
         var isDone = await _demotion.Demote(limit * 0.9);
-        await telling;
-        _follower.Begin();
+        await publishing;
+        _follower.Reset();
         return isDone ? (Ok, "") : (Failed, "the server's process cannot be ended");
     }
 
     /// <summary>Promotes the server to primary.</summary>
     public async Task<(int Code, string Reason)> Promote(TimeSpan limit, CancellationToken cancel)
     {
-        using var turn = await _turns.Take(cancel);
-        if (_wanted == ServerRole.Primary && _scene.Process.IsAlive())
+        using var locked = await _serverLock.Acquire(cancel);
+        if (_wanted == ServerRole.Primary && _server.Process.IsAlive())
         {
             return (Ok, "");
         }
 
-        if (!_scene.Process.Find())
+        if (!_server.Process.Find())
         {
-            return (Failed, _follower.Trouble.Length > 0 ? _follower.Trouble : "the server does not run yet");
+            return (Failed, _follower.Error.Length > 0 ? _follower.Error : "the server does not run yet");
         }
 
         if (await _promotion.Run(limit / 2, cancel) is { Length: > 0 } error)
         {
-            _scene.Log($"is not promoted: {error}");
+            _server.Log($"is not promoted: {error}");
             return (Failed, error);
         }
 
         (_wanted, _failure) = (ServerRole.Primary, "");
-        _care.Begin(isPromoted: true);
+        _primaryLoop.Reset(isPromoted: true);
         WatchProcess();
         return (Ok, "");
     }
@@ -165,7 +166,7 @@ internal sealed class MariadbInstance : IDatabaseInstance
     /// loop.</summary>
     public async Task<(int Code, string Reason)> Monitor(CancellationToken cancel)
     {
-        if (_scene.Process.IsAlive() || _scene.Process.Find())
+        if (_server.Process.IsAlive() || _server.Process.Find())
         {
             if (_wanted == ServerRole.Stopped)
             {
@@ -173,19 +174,19 @@ internal sealed class MariadbInstance : IDatabaseInstance
             }
 
             var failed = _wanted == ServerRole.Primary ? FailedPromoted : Failed;
-            var isSilent = _scene.Last is not null && _scene.Silence > _scene.Settings.SilenceTimeout;
+            var isSilent = _server.LastStatus is not null && _server.SinceLastReply > _server.Settings.SilenceTimeout;
             return _failure.Length > 0 ? (failed, _failure)
                 // Do not fail a server whose disk is full: it is mostly unresponsive, but recovers once space is freed.
-                : isSilent && _scene.Folder.Space().Length == 0
-                    ? (failed, $"the server has not answered for {_scene.Silence.TotalSeconds:0.0} s")
+                : isSilent && _server.DataDirectory.DiskWarning().Length == 0
+                    ? (failed, $"the server has not answered for {_server.SinceLastReply.TotalSeconds:0.0} s")
                 : _wanted == ServerRole.Primary ? (RunningPromoted, "")
-                : _follower.Trouble.Length > 0 ? (Degraded, _follower.Trouble) : (Ok, "");
+                : _follower.Error.Length > 0 ? (Degraded, _follower.Error) : (Ok, "");
         }
 
         if (_wanted == ServerRole.Standby && _failure.Length == 0)
         {
-            return _follower.Trouble.Length > 0 || _scene.Last is null
-                ? (Degraded, _follower.Trouble.Length > 0 ? _follower.Trouble : "is on its way to follow")
+            return _follower.Error.Length > 0 || _server.LastStatus is null
+                ? (Degraded, _follower.Error.Length > 0 ? _follower.Error : "is on its way to follow")
                 : (NotRunning, "the server ended");
         }
 
@@ -193,11 +194,12 @@ internal sealed class MariadbInstance : IDatabaseInstance
         {
             // Lower the promotion score before the scheduler runs, so that a replica is promoted. If no replica can be,
             // this node remains the one to restart as primary.
-            _scene.Log("the server's process is gone");
-            using var turn = await _turns.Interrupt();
-            await _demotion.TellNoPrimary(_scene.Facts.HasHeirs ? PromotionScoreMachine.Unfit : null).ConfigureAwait(
+            _server.Log("the server's process is gone");
+            using var locked = await _serverLock.Interrupt();
+            await _demotion.PublishDemotion(_server.Facts.HasSuccessors ? PromotionScoreRules.Unfit : null)
+                .ConfigureAwait(
                 false);
-            _scene.Forget();
+            _server.ClearStatus();
         }
 
         _wanted = ServerRole.Stopped;
@@ -207,38 +209,38 @@ internal sealed class MariadbInstance : IDatabaseInstance
     /// <inheritdoc/>
     public void Dispose()
     {
-        _turns.Dispose();
-        _scene.Dispose();
+        _serverLock.Dispose();
+        _server.Dispose();
     }
 
     private async Task Adopt(CancellationToken cancel)
     {
-        using var turn = await _turns.Take(cancel);
+        using var locked = await _serverLock.Acquire(cancel);
         if (_wanted != ServerRole.Stopped)
         {
             return;
         }
 
-        if (await _scene.Look(cancel) is not { } look)
+        if (await _server.QueryStatus(cancel) is not { } status)
         {
             // A MySQL server that was started outside the cluster lacks the agent's database user, so it is identified
             // by its command line.
-            _failure = ServerProcess.TitleOf(_scene.Process.Id) is { Length: > 0 } title
-                && !title.Contains(MariadbPrograms.NumberFile, StringComparison.Ordinal) ? Stranger : _failure;
+            _failure = ServerProcess.TitleOf(_server.Process.Id) is { Length: > 0 } title
+                && !title.Contains(MariadbPrograms.PidFile, StringComparison.Ordinal) ? ForeignServerError : _failure;
             return;
         }
 
-        var isPrimary = !look.IsReadOnly && _scene.Facts.Record?.Primary == _scene.Facts.Cluster.Self;
-        _scene.Log(isPrimary ? "finds a primary that runs" : "finds a server that runs");
-        _failure = look.IsOurs ? "" : Stranger;
-        _follower.Begin();
-        _care.Begin(isPromoted: false);
+        var isPrimary = !status.IsReadOnly && _server.Facts.Record?.Primary == _server.Facts.Cluster.Self;
+        _server.Log(isPrimary ? "finds a primary that runs" : "finds a server that runs");
+        _failure = status.IsOurs ? "" : ForeignServerError;
+        _follower.Reset();
+        _primaryLoop.Reset(isPromoted: false);
         _wanted = isPrimary ? ServerRole.Primary : ServerRole.Standby;
     }
 
-    private async Task Round(CancellationToken cancel)
+    private async Task Reconcile(CancellationToken cancel)
     {
-        if (!_scene.Facts.Cluster.IsActive || (_wanted == ServerRole.Primary && _care.IsLettingIn))
+        if (!_server.Facts.Cluster.IsActive || (_wanted == ServerRole.Primary && _primaryLoop.IsJustPromoted))
         {
             return;
         }
@@ -246,80 +248,80 @@ internal sealed class MariadbInstance : IDatabaseInstance
         WatchProcess();
         if (_wanted == ServerRole.Primary)
         {
-            await _promotion.TakeBack(cancel);
+            await _promotion.WithdrawPoll(cancel);
         }
 
-        await AnswerQuestions(cancel);
+        await AnswerPolls(cancel);
         if (_wanted == ServerRole.Standby)
         {
             await _promotion.Prepare(cancel);
         }
 
-        var isDue = _scene.Time.GetElapsedTime(_lookedAt) >= s_lookInterval / 2
-            || (_wanted == ServerRole.Standby && _follower.IsBehindTheTimes);
+        var isDue = _server.Time.GetElapsedTime(_polledAt) >= s_pollInterval / 2
+            || (_wanted == ServerRole.Standby && _follower.NeedsRepoint);
         if (!isDue)
         {
             return;
         }
 
-        _lookedAt = _scene.Time.GetTimestamp();
-        if (!_scene.Process.Find())
+        _polledAt = _server.Time.GetTimestamp();
+        if (!_server.Process.Find())
         {
             if (_wanted != ServerRole.Primary)
             {
-                await _follower.SaySilent(cancel);
+                await _follower.PublishNotAcking(cancel);
             }
 
             if (_wanted == ServerRole.Standby && _failure.Length == 0
-                && (_scene.Last is null || _follower.Trouble.Length > 0))
+                && (_server.LastStatus is null || _follower.Error.Length > 0))
             {
                 await _follower.Step(cancel);
             }
         }
-        else if (_wanted != ServerRole.Stopped && await _scene.Look(cancel) is { } look)
+        else if (_wanted != ServerRole.Stopped && await _server.QueryStatus(cancel) is { } status)
         {
-            await Keep(look, cancel);
+            await Maintain(status, cancel);
         }
     }
 
     private void WatchProcess()
     {
-        if (_scene.Process.IsAlive() && _scene.Process.Id != _watched)
+        if (_server.Process.IsAlive() && _server.Process.Id != _watched)
         {
-            _watched = _scene.Process.Id;
-            ServerProcess.TellEnd(_watched, _ended, _turns.End);
+            _watched = _server.Process.Id;
+            ServerProcess.NotifyOnExit(_watched, _ended, _serverLock.Stopping);
         }
     }
 
-    private async Task Keep(MariadbLook look, CancellationToken cancel)
+    private async Task Maintain(MariadbStatus status, CancellationToken cancel)
     {
-        var (facts, self) = (_scene.Facts, _scene.Facts.Cluster.Self);
+        var (facts, self) = (_server.Facts, _server.Facts.Cluster.Self);
         if (_wanted == ServerRole.Primary)
         {
             if (facts.Record is { } record && record.Primary != self)
             {
                 // Another node has been promoted in the meantime. Kill this server so that it accepts no more writes.
-                _scene.Log($"{record.Primary} was promoted meanwhile: this server is killed");
-                await _scene.End(isClean: false, s_lowerTimeout);
+                _server.Log($"{record.Primary} was promoted meanwhile: this server is killed");
+                await _server.Terminate(isClean: false, s_killTimeout);
                 return;
             }
 
-            var notes = (string[])[await _care.Step(look, cancel), _scene.Folder.Space()];
-            await facts.Note(string.Join("; ", notes.Where(note => note.Length > 0)), cancel);
+            var notes = (string[])[await _primaryLoop.Reconcile(status, cancel), _server.DataDirectory.DiskWarning()];
+            await facts.PublishNote(string.Join("; ", notes.Where(note => note.Length > 0)), cancel);
         }
         else
         {
-            if (!look.IsSealed)
+            if (!status.IsSealed)
             {
-                _scene.Log("the server accepts writes, and nobody promoted it: it is read_only again");
-                await _scene.Do(sql => sql.Seal, cancel);
+                _server.Log("the server accepts writes, and nobody promoted it: it is read_only again");
+                await _server.Execute(sql => sql.Seal, cancel);
             }
-            else if (look is { IsStill: true, IsWaiting: true })
+            else if (status is { IsQuiesced: true, IsWaiting: true })
             {
-                await _scene.Do(sql => $"set global {sql.Waiting} = 0", cancel);
+                await _server.Execute(sql => $"set global {sql.SemiSyncPrimary} = 0", cancel);
             }
 
-            if (await _follower.Follow(look, cancel))
+            if (await _follower.Follow(status, cancel))
             {
                 return;
             }
@@ -327,21 +329,21 @@ internal sealed class MariadbInstance : IDatabaseInstance
 
         if (_failure.Length > 0 || !_promotion.IsSettled)
         {
-            await facts.Score(ScoreOf(look), cancel);
+            await facts.PublishScore(ScoreOf(status), cancel);
         }
 
-        if (facts.Record is null && !_answered.Contains("first") && await _scene.Report(cancel) is { } own)
+        if (facts.Record is null && !_answered.Contains("first") && await _server.GetDataReport(cancel) is { } own)
         {
             _answered.Add("first");
-            await facts.Answer("first", own, cancel);
+            await facts.PublishPosition("first", own, cancel);
         }
     }
 
-    private int? ScoreOf(MariadbLook look)
+    private int? ScoreOf(MariadbStatus status)
     {
-        var (facts, kind) = (_scene.Facts, _scene.Folder.Kind);
-        if (_failure.Length > 0 || look.Source?.ApplyError.Number is > 0 || _scene.Lineage.Errant(look).Length > 0
-            || (kind == DataKind.Marked && !_scene.IsComplete))
+        var (facts, kind) = (_server.Facts, _server.DataDirectory.Kind);
+        if (_failure.Length > 0 || status.Source?.ApplyError.Number is > 0 || _server.Lineage.Errant(status).Length > 0
+            || (kind == DataKind.Marked && !_server.IsComplete))
         {
             return null;
         }
@@ -349,23 +351,23 @@ internal sealed class MariadbInstance : IDatabaseInstance
         var known = ValueMap<string>.Of(facts.Reports(null).Select(report =>
             new KeyValuePair<string, string>(report.Node, report.Position.ToString())));
         var state = _wanted == ServerRole.Primary ? ServerState.Primary : ServerState.Standby;
-        var own = new WalPosition(_scene.Folder.Mark?.Era ?? 0, look.Number);
-        return PromotionScoreMachine.Of(new ScoreView(facts.Cluster.Self, state, facts.Record, own, known))
+        var own = new WalPosition(_server.DataDirectory.Marker?.Era ?? 0, status.Number);
+        return PromotionScoreRules.Of(new ScoreView(facts.Cluster.Self, state, facts.Record, own, known))
             // Prefer a node with user databases over a node with only a fresh package installation.
             - (facts.Record is null && kind == DataKind.Fresh ? FreshHandicap : 0);
     }
 
-    private async Task AnswerQuestions(CancellationToken cancel)
+    private async Task AnswerPolls(CancellationToken cancel)
     {
-        foreach (var question in _scene.Facts.Questions.Where(question => !_answered.Contains(question)).ToList())
+        foreach (var pollId in _server.Facts.OpenPolls.Where(pollId => !_answered.Contains(pollId)).ToList())
         {
-            _scene.Process.Find();
-            if (await _scene.LetGo(cancel)
-                && await _scene.Report(cancel) is { } own
-                && (await _scene.Lineage.TellHeld(cancel)).Length == 0
-                && (await _scene.Facts.Answer(question, own, cancel)).Length == 0)
+            _server.Process.Find();
+            if (await _server.Detach(cancel)
+                && await _server.GetDataReport(cancel) is { } own
+                && (await _server.Lineage.PublishHeld(cancel)).Length == 0
+                && (await _server.Facts.PublishPosition(pollId, own, cancel)).Length == 0)
             {
-                _answered.Add(question);
+                _answered.Add(pollId);
             }
         }
     }

@@ -14,7 +14,7 @@ public enum DataKind
     /// <summary>User databases that no cluster has managed yet.</summary>
     Unmarked,
 
-    /// <summary>Data that a cluster has managed, which has a <see cref="DataMark"/> file.</summary>
+    /// <summary>Data that a cluster has managed, which has a <see cref="MariadbMarker"/> file.</summary>
     Marked,
 }
 
@@ -25,11 +25,12 @@ public enum DataKind
 /// <param name="Data">The kind of data in the data directory.</param>
 /// <param name="Identity">The database identifier from the marker file; 0 if there is no marker.</param>
 /// <param name="IsPrimaryUp">True if a primary accepts connections.</param>
-/// <param name="IsAstray">True if the data has rows that the primary never had, or the primary has purged the binlog
+/// <param name="IsDiverged">True if the data has rows that the primary never had, or the primary has purged the binlog
 /// that this node needs.</param>
-/// <param name="HasHeirs">True if promotable replicas exist and have not yet had time to be promoted.</param>
+/// <param name="HasSuccessors">True if promotable replicas exist and have not yet had time to be promoted.</param>
 public sealed record MariadbJoinView(
-    string Self, SyncRecord? Record, DataKind Data, ulong Identity, bool IsPrimaryUp, bool IsAstray, bool HasHeirs);
+    string Self, SyncRecord? Record, DataKind Data, ulong Identity, bool IsPrimaryUp, bool IsDiverged,
+    bool HasSuccessors);
 
 /// <summary>The next step that a node takes to join MariaDB replication.</summary>
 public enum MariadbJoinStep
@@ -59,19 +60,19 @@ public static class MariadbJoinMachine
     /// <summary>Returns the next step for the node.</summary>
     public static MariadbJoinStep Next(MariadbJoinView view) => view switch
     {
-        { Data: DataKind.None } => Fetched(view),
+        { Data: DataKind.None } => CloneOrWait(view),
         { Record: null } => MariadbJoinStep.StartWhole,
-        { Data: DataKind.Fresh } => Fetched(view),
+        { Data: DataKind.Fresh } => CloneOrWait(view),
         { Record: { } record } when view.Data != DataKind.Marked || view.Identity != record.SystemId =>
             MariadbJoinStep.Refuse,
         // Let a replica take over: it can be promoted immediately, whereas crash recovery takes time proportional to
         // the log size.
-        { HasHeirs: true } when view.Record.Primary == view.Self => MariadbJoinStep.Wait,
+        { HasSuccessors: true } when view.Record.Primary == view.Self => MariadbJoinStep.Wait,
         _ when view.Record.Primary == view.Self => MariadbJoinStep.StartWhole,
-        { IsAstray: true } => Fetched(view),
+        { IsDiverged: true } => CloneOrWait(view),
         _ => MariadbJoinStep.StartToFollow,
     };
 
-    private static MariadbJoinStep Fetched(MariadbJoinView view) =>
+    private static MariadbJoinStep CloneOrWait(MariadbJoinView view) =>
         view.IsPrimaryUp ? MariadbJoinStep.Clone : MariadbJoinStep.Wait;
 }

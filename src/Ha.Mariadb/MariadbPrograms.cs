@@ -7,41 +7,41 @@ namespace Ha.Mariadb;
 
 /// <summary>Runs the MariaDB or MySQL server binary under the server's account, and builds its command line.</summary>
 internal sealed class MariadbPrograms(
-    MariadbSettings settings, ServerAccount account, MariadbFolder folder, string node)
+    MariadbSettings settings, ServerAccount account, MariadbDataDirectory folder, string node)
 {
     /// <summary>The possible process names of a server.</summary>
     public static readonly string[] ProcessNames = ["mariadbd", "mysqld"];
 
     /// <summary>The PID file, relative to the data directory. Its name identifies a server that the agent
     /// started.</summary>
-    public const string NumberFile = "/ha.pid";
+    public const string PidFile = "/ha.pid";
 
     private const UnixFileMode ForAll = (UnixFileMode)0b111_101_101;
 
     // The same open-file limit as in the package's systemd unit.
     private const int OpenFiles = 32768;
 
-    private static readonly string[] s_places =
+    private static readonly string[] s_defaultPaths =
         ["/usr/sbin/mariadbd", "/usr/libexec/mariadbd", "/usr/sbin/mysqld", "/usr/libexec/mysqld"];
 
-    private static readonly TimeSpan s_askTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_runTimeout = TimeSpan.FromSeconds(10);
     private static readonly Dictionary<string, string> s_noEnvironment = new(StringComparer.Ordinal);
 
     private string? _refusal;
 
-    /// <summary>Whether the server binary is MariaDB or MySQL. Valid only after <see cref="Missing"/> has
+    /// <summary>Whether the server binary is MariaDB or MySQL. Valid only after <see cref="CheckInstalled"/> has
     /// run.</summary>
     public ServerDialect Dialect { get; private set; } = ServerDialect.Mariadb;
 
     /// <summary>The path of the server binary, or null if it does not exist.</summary>
-    public string? Server => settings.Binary is { } named ? (File.Exists(named) ? named : null)
-        : Array.Find(s_places, File.Exists);
+    public string? ServerPath => settings.Binary is { } named ? (File.Exists(named) ? named : null)
+        : Array.Find(s_defaultPaths, File.Exists);
 
     /// <summary>Checks that the server binary exists and has a supported version. Returns an error message, or empty if
     /// it is usable.</summary>
-    public async Task<string> Missing(CancellationToken cancel)
+    public async Task<string> CheckInstalled(CancellationToken cancel)
     {
-        if (Server is not { } server)
+        if (ServerPath is not { } server)
         {
             return settings.Binary is { } named ? $"{named} does not exist; set binary"
                 : "there is no MariaDB or MySQL server on this host: install mariadb-server or mysql-server, or set binary";
@@ -49,14 +49,14 @@ internal sealed class MariadbPrograms(
 
         if (_refusal is null)
         {
-            var end = await account.Run(server, ["--version"], s_noEnvironment, s_askTimeout, cancel);
+            var end = await account.Run(server, ["--version"], s_noEnvironment, s_runTimeout, cancel);
             if (!end.Output.Contains(" Ver ", StringComparison.Ordinal) || MariadbVersions.Of(end.Output) is not { } version)
             {
                 return $"{server} is neither MariaDB nor MySQL: it says '{SafeText.Of(end.Output.Trim())}'";
             }
 
             Dialect = end.Output.Contains("-MariaDB", StringComparison.Ordinal) ? ServerDialect.Mariadb : ServerDialect.Mysql;
-            _refusal = Dialect.Refusal(version, settings);
+            _refusal = Dialect.CheckVersion(version, settings);
         }
 
         return _refusal;
@@ -71,13 +71,13 @@ internal sealed class MariadbPrograms(
     /// <returns>An error message, or empty on success.</returns>
     public async Task<string> Start(bool isWhole, int era, CancellationToken cancel)
     {
-        account.MakeFolder(Path.GetDirectoryName(settings.Socket)!, ForAll);
-        folder.TurnLog();
-        var configured = await Configured(cancel);
+        account.CreateDirectory(Path.GetDirectoryName(settings.Socket)!, ForAll);
+        folder.RotateLog();
+        var configured = await ConfiguredOptions(cancel);
         cancel.ThrowIfCancellationRequested();
-        if (Dialect.FirstStatements(settings) is { } statements)
+        if (Dialect.InitFileSql(settings) is { } statements)
         {
-            folder.WriteFirst(statements, ValueOf(configured, "init-file"));
+            folder.WriteInitFile(statements, ValueOf(configured, "init-file"));
         }
 
         // The launch is not cancelable: the server would keep starting while the agent cannot yet find its process.
@@ -85,17 +85,17 @@ internal sealed class MariadbPrograms(
             CultureInfo.InvariantCulture,
             $"ulimit -n {OpenFiles} 2> /dev/null; exec /usr/bin/setsid -f \"$@\" >> \"$0\" 2>&1 < /dev/null");
         var end = await account.Run(
-            "/bin/sh", ["-c", script, folder.StartLog, Server!, .. Arguments(Dialect, settings, ReplicaIdOf(node, era), isWhole, configured)],
-            s_noEnvironment, s_askTimeout, CancellationToken.None);
-        return end is { ExitCode: 0 } ? "" : SafeText.Of($"{Server} could not be started: {end.Errors.Trim()}");
+            "/bin/sh", ["-c", script, folder.StartLog, ServerPath!, .. Arguments(Dialect, settings, ReplicaIdOf(node, era), isWhole, configured)],
+            s_noEnvironment, s_runTimeout, CancellationToken.None);
+        return end is { ExitCode: 0 } ? "" : SafeText.Of($"{ServerPath} could not be started: {end.Errors.Trim()}");
     }
 
     /// <summary>Returns the options in the server's configuration files, as reported by
     /// <c>--print-defaults</c>.</summary>
-    public async Task<IReadOnlyList<string>> Configured(CancellationToken cancel)
+    public async Task<IReadOnlyList<string>> ConfiguredOptions(CancellationToken cancel)
     {
         var end = await account.Run(
-            Server!, [.. ConfigFile(settings), "--print-defaults"], s_noEnvironment, s_askTimeout, cancel);
+            ServerPath!, [.. ConfigFile(settings), "--print-defaults"], s_noEnvironment, s_runTimeout, cancel);
         return end.Output.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries)
             .Where(word => word.StartsWith("--", StringComparison.Ordinal)).ToList();
     }
@@ -117,7 +117,7 @@ internal sealed class MariadbPrograms(
         ServerDialect dialect, MariadbSettings settings, uint id, bool isWhole, IReadOnlyList<string> configured) =>
     [
         .. ConfigFile(settings), $"--datadir={settings.Data}", $"--socket={settings.Socket}",
-        string.Create(CultureInfo.InvariantCulture, $"--port={settings.Port}"), $"--pid-file={settings.Data}{NumberFile}",
+        string.Create(CultureInfo.InvariantCulture, $"--port={settings.Port}"), $"--pid-file={settings.Data}{PidFile}",
         string.Create(CultureInfo.InvariantCulture, $"--server-id={id}"),
         "--read-only=1", "--relay-log=ha-relay", "--sync-binlog=1", "--innodb-flush-log-at-trx-commit=1",
         .. dialect.Options(settings, isWhole, configured),

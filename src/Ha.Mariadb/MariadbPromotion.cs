@@ -10,61 +10,61 @@ internal sealed class MariadbPromotion : ICandidate
     private static readonly TimeSpan s_fetchTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(3);
 
-    private readonly MariadbScene _scene;
-    private readonly PromotionTalk _talk;
-    private readonly TakeoverParts _parts;
+    private readonly MariadbServer _server;
+    private readonly PromotionPoll _poll;
+    private readonly FailoverTimings _timings;
 
-    public MariadbPromotion(MariadbScene scene)
+    public MariadbPromotion(MariadbServer server)
     {
-        _scene = scene;
-        _talk = new PromotionTalk(this);
-        _parts = new TakeoverParts(scene.Facts, scene.Time, scene.Log, Completed);
+        _server = server;
+        _poll = new PromotionPoll(this);
+        _timings = new FailoverTimings(server.Facts, server.Time, server.Log, CountCommits);
     }
 
-    /// <inheritdoc cref="PromotionTalk.IsSettled"/>
-    public bool IsSettled => _talk.IsSettled;
+    /// <inheritdoc cref="PromotionPoll.HasOpenPoll"/>
+    public bool IsSettled => _poll.HasOpenPoll;
 
-    InstanceFacts ICandidate.Facts => _scene.Facts;
+    InstanceFacts ICandidate.Facts => _server.Facts;
 
-    TimeProvider ICandidate.Time => _scene.Time;
+    TimeProvider ICandidate.Time => _server.Time;
 
-    Action<string> ICandidate.Log => _scene.Log;
+    Action<string> ICandidate.Log => _server.Log;
 
-    bool ICandidate.IsPromised => _scene.IsPromised;
+    bool ICandidate.MustStayDetached => _server.MustStayDetached;
 
     ulong? ICandidate.MaxLoss => null;
 
-    bool ICandidate.IsThere => _scene.Process.Find();
+    bool ICandidate.IsRunning => _server.Process.Find();
 
-    string ICandidate.Refusal => _scene.Refusal;
+    string ICandidate.LastError => _server.LastError;
 
-    Task<bool> ICandidate.LetGo(CancellationToken cancel) => _scene.LetGo(cancel);
+    Task<bool> ICandidate.Detach(CancellationToken cancel) => _server.Detach(cancel);
 
-    PromotionAnswer ICandidate.May(PromotionView view) => _scene.Last?.Sets is { } sets
-        ? LineageChecks.May(view, sets.All, _scene.Lineage.HeldBy) : PromotionChecks.May(view);
+    PromotionAnswer ICandidate.May(PromotionView view) => _server.LastStatus?.Sets is { } sets
+        ? LineageChecks.May(view, sets.All, _server.Lineage.HeldBy) : PromotionChecks.May(view);
 
     // If no node has a database yet, the promoted node's fresh installation becomes the cluster's database.
-    async Task<DataReport?> ICandidate.Report(CancellationToken cancel) =>
-        await _scene.Report(cancel) is { } own
-            ? own.SystemId == 0 && _scene.Facts.Record is null && _scene.Folder.Kind == DataKind.Fresh
-                && _scene.Facts.Reports(null).All(report => report.SystemId == 0)
-                    ? own with { SystemId = _scene.Folder.OwnIdentity } : own
+    async Task<DataReport?> ICandidate.GetDataReport(CancellationToken cancel) =>
+        await _server.GetDataReport(cancel) is { } own
+            ? own.SystemId == 0 && _server.Facts.Record is null && _server.DataDirectory.Kind == DataKind.Fresh
+                && _server.Facts.Reports(null).All(report => report.SystemId == 0)
+                    ? own with { SystemId = _server.DataDirectory.OwnIdentity } : own
             : null;
 
-    /// <inheritdoc cref="PromotionTalk.Prepare"/>
-    public Task Prepare(CancellationToken cancel) => _talk.Prepare(cancel);
+    /// <inheritdoc cref="PromotionPoll.Prepare"/>
+    public Task Prepare(CancellationToken cancel) => _poll.Prepare(cancel);
 
     /// <summary>Withdraws this node's promotion poll. This is deferred until after the promotion so that it does not
     /// delay clients.</summary>
-    public Task<string> TakeBack(CancellationToken cancel) => _scene.Facts.Ask(null, cancel);
+    public Task<string> WithdrawPoll(CancellationToken cancel) => _server.Facts.SetPoll(null, cancel);
 
     /// <summary>Promotes the server.</summary>
     /// <returns>An error message, or empty on success.</returns>
     public async Task<string> Run(TimeSpan limit, CancellationToken cancel)
     {
-        var facts = _scene.Facts;
-        _parts.Begin();
-        var (allowed, error) = await _talk.Allowed(cancel);
+        var facts = _server.Facts;
+        _timings.Begin();
+        var (allowed, error) = await _poll.WaitUntilAllowed(cancel);
         if (allowed is not { } own)
         {
             return error;
@@ -74,29 +74,29 @@ internal sealed class MariadbPromotion : ICandidate
 
         // Stop only the I/O thread at first. Stopping the SQL thread too would discard transactions that were received
         // and acknowledged.
-        error = await _scene.StopReceiving(cancel);
-        error = error.Length > 0 ? error : await _scene.Apply(limit, cancel);
-        error = error.Length > 0 || seen is not null ? error : await MakeUser(cancel);
-        if (error.Length > 0 || await _scene.Look(cancel) is not { } look)
+        error = await _server.StopReceiving(cancel);
+        error = error.Length > 0 ? error : await _server.WaitUntilApplied(limit, cancel);
+        error = error.Length > 0 || seen is not null ? error : await CreateReplicationUser(cancel);
+        if (error.Length > 0 || await _server.QueryStatus(cancel) is not { } status)
         {
-            return error.Length > 0 ? error : _scene.Refusal;
+            return error.Length > 0 ? error : _server.LastError;
         }
 
-        _parts.Chosen();
-        var record = VoterMachine.AtPromotion(facts.Cluster.Self, seen, own.SystemId, look.Number);
-        var committing = facts.Write(seen, record, cancel);
-        var telling = _scene.Lineage.Tell(record, look, cancel);
-        error = await _scene.StopApplying(cancel);
-        error = error.Length > 0 ? error : await _scene.Do(
+        _timings.Chosen();
+        var record = VoterMachine.AtPromotion(facts.Cluster.Self, seen, own.SystemId, status.Number);
+        var committing = facts.CommitRecord(seen, record, cancel);
+        var publishing = _server.Lineage.PublishLineage(record, status, cancel);
+        error = await _server.StopApplying(cancel);
+        error = error.Length > 0 ? error : await _server.Execute(
             sql => $"reset {sql.Replica} all; set global server_id = {MariadbPrograms.PrimaryIdOf(facts.Cluster.Self)}; "
-            + $"set global {sql.Acknowledging} = 0; set global {sql.Waiting} = 1",
+            + $"set global {sql.SemiSyncReplica} = 0; set global {sql.SemiSyncPrimary} = 1",
             cancel);
 
         // Existing sessions would keep writing under the replica's server_id, so they are disconnected. See
         // MariadbPrograms.ReplicaIdOf.
-        await _scene.SendClientsAway(cancel);
+        await _server.DisconnectClients(cancel);
         var refused = await committing;
-        await telling;
+        await publishing;
         if (error.Length > 0 || refused.Length > 0)
         {
             return refused.Length > 0 ? $"the promotion could not be committed: {refused}" : error;
@@ -104,62 +104,62 @@ internal sealed class MariadbPromotion : ICandidate
 
         // Publish the primary's score before the promotion is reported. Otherwise the scheduler would move the role to
         // a replica with a higher score.
-        _parts.Committed();
-        var scoring = facts.Score(PromotionScoreMachine.Primary, cancel);
-        _scene.Folder.Write(new DataMark(own.SystemId, record.Reached.Timeline, DataMark.Rest, ""));
-        error = await _scene.Do("set global read_only = 0", cancel);
+        _timings.Committed();
+        var scoring = facts.PublishScore(PromotionScoreRules.Primary, cancel);
+        _server.DataDirectory.Write(new MariadbMarker(own.SystemId, record.Reached.Timeline, MariadbMarker.Clean, ""));
+        error = await _server.Execute("set global read_only = 0", cancel);
         await scoring;
         if (error.Length > 0)
         {
             return error;
         }
 
-        _parts.Promoted();
-        _talk.Succeeded();
+        _timings.Promoted();
+        _poll.Succeeded();
         return "";
     }
 
     async Task<string> ICandidate.Fetch(PromotionAnswer.After after, CancellationToken cancel)
     {
-        var address = _scene.Facts.Cluster.AddressOf(after.Node);
-        if (await _scene.Look(cancel) is not { } look)
+        var address = _server.Facts.Cluster.AddressOf(after.Node);
+        if (await _server.QueryStatus(cancel) is not { } status)
         {
-            return _scene.Refusal;
+            return _server.LastError;
         }
 
-        if (look.Source?.Host != address || look.Source.Receiving != "Yes")
+        if (status.Source?.Host != address || status.Source.Receiving != "Yes")
         {
-            var error = await _scene.Apply(s_fetchTimeout, cancel);
-            error = error.Length > 0 ? error : await _scene.StopApplying(cancel);
-            error = error.Length > 0 ? error : await _scene.Do(
-                sql => $"{sql.Follow(_scene.Settings, address, look)}; start {sql.Replica}", cancel);
+            var error = await _server.WaitUntilApplied(s_fetchTimeout, cancel);
+            error = error.Length > 0 ? error : await _server.StopApplying(cancel);
+            error = error.Length > 0 ? error : await _server.Execute(
+                sql => $"{sql.ChangeSourceSql(_server.Settings, address, status)}; start {sql.Replica}", cancel);
             if (error.Length > 0)
             {
                 return error;
             }
         }
 
-        var began = _scene.Time.GetTimestamp();
-        while (await _scene.Look(cancel) is { } now)
+        var began = _server.Time.GetTimestamp();
+        while (await _server.QueryStatus(cancel) is { } now)
         {
             if (now.Number >= after.Position.Lsn)
             {
-                if (_scene.Folder.Mark is { } mark && mark.Era < after.Position.Timeline)
+                if (_server.DataDirectory.Marker is { } mark && mark.Era < after.Position.Timeline)
                 {
                     // This node has now caught up with the other node's history, so it adopts that node's era
                     // (promotion number).
-                    _scene.Folder.Write(mark with { Era = after.Position.Timeline });
+                    _server.DataDirectory.Write(mark with { Era = after.Position.Timeline });
                 }
 
                 return "";
             }
 
-            if (_scene.Time.GetElapsedTime(began) > s_fetchTimeout)
+            if (_server.Time.GetElapsedTime(began) > s_fetchTimeout)
             {
                 break;
             }
 
-            await Task.Delay(s_pollInterval, _scene.Time, cancel);
+            await Task.Delay(s_pollInterval, _server.Time, cancel);
         }
 
         return $"{after.Node} has more of the log ({after.Position}), and does not give it";
@@ -167,12 +167,12 @@ internal sealed class MariadbPromotion : ICandidate
 
     // Creates the replication user. This must happen before commits start to wait for a replica, because no replica can
     // connect without it.
-    private Task<string> MakeUser(CancellationToken cancel) => _scene.Do(
-        sql => sql.MakeUser(_scene.Settings, MariadbPrograms.PrimaryIdOf(_scene.Facts.Cluster.Self)), cancel);
+    private Task<string> CreateReplicationUser(CancellationToken cancel) => _server.Execute(
+        sql => sql.CreateUserSql(_server.Settings, MariadbPrograms.PrimaryIdOf(_server.Facts.Cluster.Self)), cancel);
 
     // Returns the number of completed commits: those in the binlog, minus those still waiting for a replica.
-    private async Task<long?> Completed() => _scene.Last is { } look
-        && await _scene.Texts(look.Dialect.CompletedText, CancellationToken.None) is [var text]
+    private async Task<long?> CountCommits() => _server.LastStatus is { } status
+        && await _server.QueryColumn(status.Dialect.CommitCountSql, CancellationToken.None) is [var text]
         && text.Split(' ', 2) is [var waiting, var position]
             ? (long)GtidText.NumberOf(position) - long.Parse(waiting, CultureInfo.InvariantCulture) : null;
 }

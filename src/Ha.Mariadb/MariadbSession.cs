@@ -11,7 +11,7 @@ namespace Ha.Mariadb;
 internal sealed class MariadbSession : IDisposable
 {
     private readonly MySqlConnection _connection;
-    private readonly SemaphoreSlim _turn = new(1, 1);
+    private readonly SemaphoreSlim _mutex = new(1, 1);
 
     private MariadbSession(MySqlConnection connection, ServerDialect dialect) =>
         (_connection, Dialect, Id) = (connection, dialect, (uint)connection.ServerThread);
@@ -25,7 +25,8 @@ internal sealed class MariadbSession : IDisposable
     /// <summary>Connects through the Unix socket as the server's own account, which the server authenticates by peer
     /// credentials.</summary>
     /// <exception cref="MySqlException">The server rejects the login or is not ready.</exception>
-    public static Task<MariadbSession> Open(MariadbSettings settings, ServerAccount account) => account.As(() =>
+    public static Task<MariadbSession> Open(MariadbSettings settings, ServerAccount account) =>
+        account.ImpersonateAsync(() =>
     {
         var connection = new MySqlConnection(new MySqlConnectionStringBuilder
         {
@@ -54,10 +55,10 @@ internal sealed class MariadbSession : IDisposable
     public bool IsOpen => _connection.State == System.Data.ConnectionState.Open;
 
     /// <summary>Queries the server's status.</summary>
-    public async Task<MariadbLook> Look(CancellationToken cancel)
+    public async Task<MariadbStatus> QueryStatus(CancellationToken cancel)
     {
-        using var turn = await Turn(cancel);
-        await using var command = new MySqlCommand(Dialect.LookText, _connection);
+        using var locked = await Acquire(cancel);
+        await using var command = new MySqlCommand(Dialect.StatusSql, _connection);
         await using var reader = await command.ExecuteReaderAsync(CancellationToken.None);
         var said = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
         do
@@ -69,22 +70,22 @@ internal sealed class MariadbSession : IDisposable
             }
         }
         while (await reader.NextResultAsync(CancellationToken.None));
-        return Dialect.LookOf(said);
+        return Dialect.ParseStatus(said);
     }
 
     /// <summary>Runs a query that returns a single value. Returns empty for NULL.</summary>
-    public async Task<string> Text(string text, TimeSpan timeout, CancellationToken cancel)
+    public async Task<string> QueryText(string text, TimeSpan timeout, CancellationToken cancel)
     {
-        using var turn = await Turn(cancel);
+        using var locked = await Acquire(cancel);
         await using var command = Command(text, timeout);
         return Convert.ToString(
             await command.ExecuteScalarAsync(CancellationToken.None), CultureInfo.InvariantCulture) ?? "";
     }
 
     /// <summary>Runs a query and returns the first column of every row.</summary>
-    public async Task<IReadOnlyList<string>> Texts(string text, CancellationToken cancel)
+    public async Task<IReadOnlyList<string>> QueryColumn(string text, CancellationToken cancel)
     {
-        using var turn = await Turn(cancel);
+        using var locked = await Acquire(cancel);
         await using var command = new MySqlCommand(text, _connection);
         await using var reader = await command.ExecuteReaderAsync(CancellationToken.None);
         var texts = new List<string>();
@@ -100,9 +101,9 @@ internal sealed class MariadbSession : IDisposable
     /// <param name="timeout">After this time the connection is closed, but the server may continue the
     /// statement.</param>
     /// <param name="cancel">Cancels only the wait for the connection to become free.</param>
-    public async Task Do(string text, TimeSpan timeout, CancellationToken cancel)
+    public async Task Execute(string text, TimeSpan timeout, CancellationToken cancel)
     {
-        using var turn = await Turn(cancel);
+        using var locked = await Acquire(cancel);
         await using var command = Command(text, timeout);
         await command.ExecuteNonQueryAsync(CancellationToken.None);
     }
@@ -120,18 +121,18 @@ internal sealed class MariadbSession : IDisposable
     // Takes the mutex first, because the connection must not be closed while another thread is running a statement.
     private void Close()
     {
-        _turn.Wait();
-        using var turn = new Release(_turn);
+        _mutex.Wait();
+        using var locked = new SemaphoreReleaser(_mutex);
         _connection.Dispose();
     }
 
     private MySqlCommand Command(string text, TimeSpan timeout) =>
         new(text, _connection) { CommandTimeout = (int)Math.Ceiling(timeout.TotalSeconds) };
 
-    private async Task<IDisposable> Turn(CancellationToken cancel)
+    private async Task<IDisposable> Acquire(CancellationToken cancel)
     {
-        await _turn.WaitAsync(cancel);
-        return new Release(_turn);
+        await _mutex.WaitAsync(cancel);
+        return new SemaphoreReleaser(_mutex);
     }
 
     private static string TextOf(DbDataReader reader, int index) =>

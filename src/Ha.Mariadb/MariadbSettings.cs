@@ -87,7 +87,7 @@ public sealed record MariadbSettings
 
     /// <summary>True if data that cannot replicate from the primary is replaced by a fresh copy automatically; false
     /// leaves that to the administrator.</summary>
-    public bool IsCloned { get; init; }
+    public bool AutoClone { get; init; }
 
     /// <summary>The time after which an unresponsive server counts as failed.</summary>
     public TimeSpan SilenceTimeout { get; init; }
@@ -137,7 +137,7 @@ public sealed record MariadbSettings
             ReplicationUser = Value("replication_user"),
             ReplicationPassword = Value("replication_password") is { Length: > 0 } password ? password : null,
             CopyPort = Number("copy_port", Value("copy_port"), 65535, "1 to 65535"),
-            IsCloned = Value("rejoin") == "clone",
+            AutoClone = Value("rejoin") == "clone",
             SilenceTimeout = TimeSpan.FromSeconds(
                 Number("silence_timeout", Value("silence_timeout").TrimEnd('s'), 600, "seconds, 1s to 600s")),
         };

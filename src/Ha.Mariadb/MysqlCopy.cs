@@ -9,7 +9,7 @@ namespace Ha.Mariadb;
 /// <summary>Copies a MySQL primary's data with the clone plugin. Only a running server can receive a clone, so a
 /// temporary empty server (the seed) is started next to the data, without a network port. The existing data is
 /// untouched until the copy is complete.</summary>
-internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
+internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
 {
     private const string Threads = "select id from information_schema.processlist where";
 
@@ -31,7 +31,7 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
     private static readonly TimeSpan s_answerTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_endTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_sealTimeout = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan s_lookInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_busyInterval = TimeSpan.FromSeconds(1);
 
     // The process list ID of the clone for which the primary was made read-only; null if there is none.
@@ -43,37 +43,37 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
     /// <summary>Answers clone requests and resolves a deadlock: a clone cannot finish while a commit waits for a
     /// replica, and there may be no replica until the clone finishes. In that case the primary is made read-only until
     /// the clone ends. The deadlock cannot occur while a replica is connected.</summary>
-    public async Task Give(CancellationToken cancel)
+    public async Task Serve(CancellationToken cancel)
     {
-        await Answer(cancel);
-        if (await scene.Texts($"{Threads} command = 'clone' order by id", cancel) is not { } copies)
+        await AnswerRequests(cancel);
+        if (await server.QueryColumn($"{Threads} command = 'clone' order by id", cancel) is not { } copies)
         {
             return;
         }
 
         if (_heldFor is { } held && !copies.Contains(held))
         {
-            var error = await scene.Do(sql => $"set global {sql.Waiting} = 1; set global read_only = 0", cancel);
+            var error = await server.Execute(sql => $"set global {sql.SemiSyncPrimary} = 1; set global read_only = 0", cancel);
             _heldFor = error.Length == 0 ? null : held;
         }
-        else if (copies is [var copy, ..] && await scene.Texts(
+        else if (copies is [var copy, ..] && await server.QueryColumn(
             $"{Threads} state like 'Waiting for semi-sync ACK%' and time >= 2 and not exists ({Threads} command like 'Binlog Dump%')",
             cancel) is { Count: > 0 })
         {
-            scene.Log("sends away clients whose commits no replica can have yet: the first copy could not be made otherwise");
+            server.Log("sends away clients whose commits no replica can have yet: the first copy could not be made otherwise");
             _heldFor = copy;
-            await FreeWaiting(cancel);
+            await ReleaseWaitingCommits(cancel);
         }
     }
 
     /// <inheritdoc/>
     public async Task<(string Position, string Error)> Fetch(SyncRecord record, string fresh, CancellationToken cancel)
     {
-        var folder = scene.Folder.SeedFolder;
-        var seed = scene.Settings with { Data = folder, Socket = $"{folder}/socket" };
+        var folder = server.DataDirectory.SeedDirectory;
+        var seed = server.Settings with { Data = folder, Socket = $"{folder}/socket" };
         string[] words =
         [
-            scene.Programs.Server!, .. MariadbPrograms.ConfigFile(seed), $"--datadir={folder}", $"--socket={seed.Socket}",
+            server.Programs.ServerPath!, .. MariadbPrograms.ConfigFile(seed), $"--datadir={folder}", $"--socket={seed.Socket}",
             $"--pid-file={folder}/pid", "--skip-networking", "--loose-mysqlx=0", "--skip-log-bin", "--relay-log=relay",
             "--skip-log-error", "--read-only=0", "--super-read-only=0", "--innodb-buffer-pool-size=64M",
             "--loose-innodb-redo-log-capacity=8M", "--innodb-flush-log-at-trx-commit=0", "--innodb-doublewrite=0",
@@ -81,128 +81,130 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
         ];
         try
         {
-            if (await Ask(record.Primary, cancel) is { Length: > 0 } refusal)
+            if (await RequestClone(record.Primary, cancel) is { Length: > 0 } refusal)
             {
                 return ("", refusal);
             }
 
             // The staging directory must not exist, because the clone plugin creates it.
             await RemoveSeed();
-            scene.Account.Files(() => FolderPlace.Delete(fresh));
-            scene.Account.MakeFolder(folder, (UnixFileMode)0b111_000_000);
-            using var making = PipedProgram.Start(scene.Account, [.. words, "--initialize-insecure", "--init-file=/dev/null"]);
-            if (await making.End(cancel).WaitAsync(s_seedTimeout, cancel) is { Length: > 0 } why)
+            server.Account.Impersonate(() => DataDirectorySwap.Delete(fresh));
+            server.Account.CreateDirectory(folder, (UnixFileMode)0b111_000_000);
+            using var making = PipedProgram.Start(server.Account, [.. words, "--initialize-insecure", "--init-file=/dev/null"]);
+            if (await making.WaitForExit(cancel).WaitAsync(s_seedTimeout, cancel) is { Length: > 0 } why)
             {
                 return ("", $"no server can be made that takes the copy: {why}");
             }
 
-            using var server = PipedProgram.Start(scene.Account, [.. words, MysqlDialect.Plugins, "--init-file=/dev/null"]);
-            using var session = await Meet(seed with { User = "root" }, server.End(cancel), cancel);
+            using var seedServer = PipedProgram.Start(server.Account, [.. words, MysqlDialect.Plugins, "--init-file=/dev/null"]);
+            using var session = await ConnectToSeed(seed with { User = "root" }, seedServer.WaitForExit(cancel), cancel);
             return ("", await Clone(session, record, fresh, cancel));
         }
         finally
         {
             await RemoveSeed();
-            await scene.Facts.Say(Wanted, null, CancellationToken.None);
+            await server.Facts.Publish(Wanted, null, CancellationToken.None);
         }
     }
 
     /// <summary>Removes the seed and any partial copy, whose files InnoDB would mistake for its own. For a fresh copy
     /// it also deletes the old binlog, which may be outside the data directory and would add the previous data's
     /// transactions to the copy.</summary>
-    public async Task ClearUp(CancellationToken cancel)
+    public async Task CleanUp(CancellationToken cancel)
     {
         await RemoveSeed();
-        scene.Account.Files(() => FolderPlace.Delete(Path.Combine(scene.Settings.Data, MariadbFolder.Fresh)));
-        if (scene.Folder.Mark?.Run != DataMark.Copy)
+        server.Account.Impersonate(
+            () => DataDirectorySwap.Delete(Path.Combine(server.Settings.Data, MariadbDataDirectory.StagingName)));
+        if (server.DataDirectory.Marker?.Run != MariadbMarker.Copy)
         {
             return;
         }
 
-        var configured = await scene.Programs.Configured(cancel);
+        var configured = await server.Programs.ConfiguredOptions(cancel);
         var named = MariadbPrograms.ValueOf(configured, "log-bin-index") is { Length: > 0 } own
             ? Path.HasExtension(own) ? own : own + ".index"
             : Path.ChangeExtension(MariadbPrograms.ValueOf(configured, "log-bin") ?? "", ".index");
-        var index = Path.Combine(scene.Settings.Data, named);
-        scene.Account.Files(() =>
+        var index = Path.Combine(server.Settings.Data, named);
+        server.Account.Impersonate(() =>
         {
             foreach (var name in File.Exists(index) ? File.ReadAllLines(index).Append(index) : [])
             {
-                File.Delete(Path.Combine(scene.Settings.Data, name));
+                File.Delete(Path.Combine(server.Settings.Data, name));
             }
         });
     }
 
-    private async Task<string> Ask(string primary, CancellationToken cancel)
+    private async Task<string> RequestClone(string primary, CancellationToken cancel)
     {
-        var began = scene.Time.GetTimestamp();
-        var wish = began.ToString(CultureInfo.InvariantCulture);
-        while (scene.Time.GetElapsedTime(began) < s_answerTimeout && scene.Facts.PrimaryAt(primary) is not null)
+        var began = server.Time.GetTimestamp();
+        var requestId = began.ToString(CultureInfo.InvariantCulture);
+        while (server.Time.GetElapsedTime(began) < s_answerTimeout && server.Facts.PrimaryAt(primary) is not null)
         {
-            await scene.Facts.Say(Wanted, wish, cancel);
-            if (scene.Facts.Said(primary, Answered)?.Split(':', 2) is [var wishes, var tables]
-                && wishes.Split(',').Contains(wish))
+            await server.Facts.Publish(Wanted, requestId, cancel);
+            if (server.Facts.Published(primary, Answered)?.Split(':', 2) is [var wishes, var tables]
+                && wishes.Split(',').Contains(requestId))
             {
                 return tables.Length == 0 ? ""
                     : $"a copy of {primary} would lack the rows of {tables}: there, set sql_log_bin = 0; alter table ... engine = InnoDB";
             }
 
-            await Task.Delay(s_lookInterval, scene.Time, cancel);
+            await Task.Delay(s_pollInterval, server.Time, cancel);
         }
 
         return $"{primary} does not say whether it can be copied";
     }
 
-    private async Task Answer(CancellationToken cancel)
+    private async Task AnswerRequests(CancellationToken cancel)
     {
-        var facts = scene.Facts;
-        var wishes = string.Join(',', facts.Cluster.Members.Select(node => facts.Said(node, Wanted)).OfType<string>());
+        var facts = server.Facts;
+        var wishes = string.Join(
+            ',', facts.Cluster.Members.Select(node => facts.Published(node, Wanted)).OfType<string>());
         if (wishes.Length == 0)
         {
-            await facts.Say(Answered, null, cancel);
+            await facts.Publish(Answered, null, cancel);
         }
-        else if (facts.Said(facts.Cluster.Self, Answered)?.Split(':')[0] != wishes
-            && await scene.Texts(LostTables, cancel) is { } tables)
+        else if (facts.Published(facts.Cluster.Self, Answered)?.Split(':')[0] != wishes
+            && await server.QueryColumn(LostTables, cancel) is { } tables)
         {
-            await facts.Say(Answered, $"{wishes}:{SafeText.Of(string.Join(", ", tables))}", cancel);
+            await facts.Publish(Answered, $"{wishes}:{SafeText.Of(string.Join(", ", tables))}", cancel);
         }
     }
 
     // Killing a connection does not end its commit's wait for a replica; only disabling semi-sync does. No client sees
     // such a commit succeed: new writes are blocked while super_read_only waits for its lock, and clients with earlier
     // writes have been disconnected.
-    private async Task FreeWaiting(CancellationToken cancel)
+    private async Task ReleaseWaitingCommits(CancellationToken cancel)
     {
-        using var side = await Open(scene.Settings, scene.Account);
-        var sealing = side.Do(side.Dialect.Seal, s_sealTimeout, cancel);
+        using var side = await Open(server.Settings, server.Account);
+        var sealing = side.Execute(side.Dialect.Seal, s_sealTimeout, cancel);
         var isQueued = $"{Threads} id = {side.Id} and state in ('Waiting for global read lock', 'Waiting for commit lock')";
-        while (!sealing.IsCompleted && await scene.Texts(isQueued, cancel) is not [_])
+        while (!sealing.IsCompleted && await server.QueryColumn(isQueued, cancel) is not [_])
         {
-            await Task.WhenAny(sealing, Task.Delay(s_lookInterval, scene.Time, cancel));
+            await Task.WhenAny(sealing, Task.Delay(s_pollInterval, server.Time, cancel));
         }
 
-        if (await scene.SendClientsAway(cancel, spared: $"id = {side.Id}") && !sealing.IsCompleted
-            && await scene.Do(
-                sql => $"set global {sql.Waiting} = 0; {sql.Seal}; set global {sql.Waiting} = 1", s_endTimeout, cancel) is { Length: > 0 } error)
+        if (await server.DisconnectClients(cancel, spared: $"id = {side.Id}") && !sealing.IsCompleted
+            && await server.Execute(
+                sql => $"set global {sql.SemiSyncPrimary} = 0; {sql.Seal}; set global {sql.SemiSyncPrimary} = 1", s_endTimeout, cancel) is { Length: > 0 } error)
         {
-            scene.Log($"the server may acknowledge without a copy, and is killed: {error}");
-            await scene.End(isClean: false, s_endTimeout);
+            server.Log($"the server may acknowledge without a copy, and is killed: {error}");
+            await server.Terminate(isClean: false, s_endTimeout);
         }
 
         await sealing;
     }
 
-    private async Task<MariadbSession> Meet(MariadbSettings seed, Task<string> ended, CancellationToken cancel)
+    private async Task<MariadbSession> ConnectToSeed(MariadbSettings seed, Task<string> ended, CancellationToken cancel)
     {
-        for (var began = scene.Time.GetTimestamp(); !ended.IsCompleted;)
+        for (var began = server.Time.GetTimestamp(); !ended.IsCompleted;)
         {
             try
             {
-                return await Open(seed, scene.Account);
+                return await Open(seed, server.Account);
             }
-            catch (MySqlException) when (scene.Time.GetElapsedTime(began) < s_seedTimeout)
+            catch (MySqlException) when (server.Time.GetElapsedTime(began) < s_seedTimeout)
             {
-                await Task.Delay(s_lookInterval, scene.Time, cancel);
+                await Task.Delay(s_pollInterval, server.Time, cancel);
             }
         }
 
@@ -211,23 +213,23 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
 
     private async Task<string> Clone(MariadbSession seed, SyncRecord record, string fresh, CancellationToken cancel)
     {
-        var (settings, facts) = (scene.Settings, scene.Facts);
+        var (settings, facts) = (server.Settings, server.Facts);
         var host = facts.Cluster.AddressOf(record.Primary);
         var text = $"set global clone_valid_donor_list = {Quoted($"{host}:{settings.Port}")}; "
             + $"clone instance from {Quoted(settings.ReplicationUser)}@{Quoted(host)}:{settings.Port} "
             + $"identified by {Quoted(settings.ReplicationPassword ?? "")} data directory = {Quoted(fresh)} require ssl";
-        var cloning = seed.Do(text, s_copyTimeout, cancel);
+        var cloning = seed.Execute(text, s_copyTimeout, cancel);
 
         // Watch the primary during the clone, because the plugin would wait for minutes if the primary disappeared.
         while (facts.Record?.Reached.Timeline == record.Reached.Timeline && facts.PrimaryAt(record.Primary) is not null)
         {
-            await Task.Delay(s_lookInterval, scene.Time, cancel);
+            await Task.Delay(s_pollInterval, server.Time, cancel);
             if (cloning.Exception?.InnerException is MySqlException refused
                 && (refused.Number == TooManyCopies || refused.Message.Contains($" {TooManyCopies} ", StringComparison.Ordinal)))
             {
-                await Task.Delay(s_busyInterval, scene.Time, cancel);
-                scene.Account.Files(() => FolderPlace.Delete(fresh));
-                cloning = seed.Do(text, s_copyTimeout, cancel);
+                await Task.Delay(s_busyInterval, server.Time, cancel);
+                server.Account.Impersonate(() => DataDirectorySwap.Delete(fresh));
+                cloning = seed.Execute(text, s_copyTimeout, cancel);
             }
             else if (cloning.IsCompleted)
             {
@@ -242,8 +244,9 @@ internal sealed class MysqlCopy(MariadbScene scene) : IServerCopy
     // Also kills a seed server that a previous daemon process started.
     private async Task RemoveSeed()
     {
-        using var process = new ServerProcess(scene.Folder.SeedFolder, scene.Account, MariadbPrograms.ProcessNames);
-        await process.KillAll(scene.Time, s_endTimeout);
-        scene.Account.Files(() => FolderPlace.Delete(scene.Folder.SeedFolder));
+        using var process = new ServerProcess(
+            server.DataDirectory.SeedDirectory, server.Account, MariadbPrograms.ProcessNames);
+        await process.KillAll(server.Time, s_endTimeout);
+        server.Account.Impersonate(() => DataDirectorySwap.Delete(server.DataDirectory.SeedDirectory));
     }
 }

@@ -12,7 +12,7 @@ internal sealed class MysqlDialect : ServerDialect
     public const string Plugins = "--plugin-load-add=auth_socket.so;mysql_clone.so;semisync_source.so;semisync_replica.so";
 
     // The longest password that CHANGE REPLICATION SOURCE accepts.
-    private const int MostPasswordBytes = 32;
+    private const int MaxPasswordBytes = 32;
 
     // 8.0.26 is the first version that uses "source" and "replica" in all names. 9.0 has different options.
     private static readonly Version s_oldest = new(8, 0, 26);
@@ -20,14 +20,14 @@ internal sealed class MysqlDialect : ServerDialect
 
     // Options that move InnoDB files out of the data directory. They are unsupported because a clone puts all files in
     // one directory.
-    private static readonly string[] s_otherFolders =
+    private static readonly string[] s_directoryOptions =
         ["innodb-data-home-dir", "innodb-log-group-home-dir", "innodb-undo-directory", "innodb-directories"];
 
     public override string Replica => "replica";
 
-    public override string Acknowledging => "rpl_semi_sync_replica_enabled";
+    public override string SemiSyncReplica => "rpl_semi_sync_replica_enabled";
 
-    public override string Waiting => "rpl_semi_sync_source_enabled";
+    public override string SemiSyncPrimary => "rpl_semi_sync_source_enabled";
 
     public override string Seal => "set global super_read_only = 1";
 
@@ -35,21 +35,21 @@ internal sealed class MysqlDialect : ServerDialect
 
     // The query order matters. A transaction is first received, then owned, then executed, so with this order none is
     // missed and none appears errant.
-    public override string LookText =>
+    public override string StatusSql =>
         "select @@global.gtid_owned owned; select @@global.read_only closed, @@global.super_read_only sealed, "
-        + $"@@global.gtid_executed executed, @@global.{Acknowledging} acknowledging, @@global.{Waiting} waiting, "
+        + $"@@global.gtid_executed executed, @@global.{SemiSyncReplica} acknowledging, @@global.{SemiSyncPrimary} waiting, "
         + "@@global.pid_file pid, @@global.server_uuid uuid; show replica status";
 
-    public override string CompletedText => "select concat('0 ', @@global.gtid_executed)";
+    public override string CommitCountSql => "select concat('0 ', @@global.gtid_executed)";
 
-    public override string LingeringText =>
+    public override string IdleWorkersSql =>
         "select id from information_schema.processlist where user = 'system user' and state = 'Waiting for an event from Coordinator'";
 
-    public override string? StuckText => null;
+    public override string? StuckCommitSql => null;
 
     public override string WaitFunction => "wait_for_executed_gtid_set";
 
-    public override MariadbLook LookOf(IReadOnlyDictionary<string, string> said)
+    public override MariadbStatus ParseStatus(IReadOnlyDictionary<string, string> said)
     {
         GtidSet Set(string name) => GtidSet.Parse(said.GetValueOrDefault(name, ""))
             ?? throw new InvalidOperationException($"'{SafeText.Of(said[name])}' is no set of transactions");
@@ -58,27 +58,27 @@ internal sealed class MysqlDialect : ServerDialect
         // A commit that waits for a replica is already in the binlog, and may be acknowledged, before it appears in
         // gtid_executed.
         var logged = isWaiting ? executed.With(Set("owned")) : executed;
-        return new MariadbLook(
+        return new MariadbStatus(
             this, IsOn(said["closed"]), IsOn(said["sealed"]), logged.Text, executed.Text, IsOn(said["acknowledging"]), isWaiting,
-            !said.TryGetValue("Source_Host", out var host) ? null : new SourceLook(
+            !said.TryGetValue("Source_Host", out var host) ? null : new ReplicaThreadStatus(
                 host, said["Replica_IO_Running"], said["Replica_SQL_Running"], received.Text, ErrorOf(said, "IO"), ErrorOf(said, "SQL")),
-            said["pid"].EndsWith(NumberFile, StringComparison.Ordinal), new GtidLook(Guid.Parse(said["uuid"]), logged, received));
+            said["pid"].EndsWith(PidFile, StringComparison.Ordinal), new GtidStatus(Guid.Parse(said["uuid"]), logged, received));
     }
 
-    public override string Follow(MariadbSettings settings, string address, MariadbLook look) =>
+    public override string ChangeSourceSql(MariadbSettings settings, string address, MariadbStatus status) =>
         $"reset replica; change replication source to source_host = {Quoted(address)}, source_port = {settings.Port}, "
         + $"source_user = {Quoted(settings.ReplicationUser)}, source_password = {Quoted(settings.ReplicationPassword ?? "")}, "
         + "source_auto_position = 1, source_ssl = 1, source_connect_retry = 1, source_retry_count = 86400, source_heartbeat_period = 2";
 
-    public override string MakeUser(MariadbSettings settings, uint primaryId) =>
+    public override string CreateUserSql(MariadbSettings settings, uint primaryId) =>
         $"set global super_read_only = 0; {UserText(settings, "replication slave, backup_admin")}; {Seal}";
 
     // A MySQL clone already includes its GTID set, so no position needs to be set.
-    public override string BeginCopy(string position) => Seal;
+    public override string InitCopySql(string position) => Seal;
 
     // Creates the agent's socket-authenticated user, which MariaDB's packages create automatically. This grants nothing
     // new, because that account already owns the data files.
-    public override string FirstStatements(MariadbSettings settings) =>
+    public override string InitFileSql(MariadbSettings settings) =>
         "set session sql_log_bin = 0;\nset global super_read_only = 0;\n"
         + $"create user if not exists {Quoted(settings.User)}@localhost identified with auth_socket;\n"
         + $"grant all on *.* to {Quoted(settings.User)}@localhost with grant option;\n{Seal};\n";
@@ -88,7 +88,7 @@ internal sealed class MysqlDialect : ServerDialect
     public override IEnumerable<string> Options(
         MariadbSettings settings, bool isWhole, IReadOnlyList<string> configured) =>
     [
-        Plugins, $"--init-file={settings.Data}/{MariadbFolder.FirstFile}", "--super-read-only=1",
+        Plugins, $"--init-file={settings.Data}/{MariadbDataDirectory.InitFile}", "--super-read-only=1",
         // Values saved with SET PERSIST would otherwise override this command line.
         "--persisted-globals-load=OFF",
         "--skip-replica-start=1", "--log-replica-updates=1", "--gtid-mode=ON", "--enforce-gtid-consistency=ON",
@@ -102,14 +102,14 @@ internal sealed class MysqlDialect : ServerDialect
         ValueOf(configured, "log-bin") is "" ? "--log-bin" : $"--log-bin={ValueOf(configured, "log-bin") ?? "binlog"}",
     ];
 
-    public override string Refusal(Version version, MariadbSettings settings) =>
+    public override string CheckVersion(Version version, MariadbSettings settings) =>
         version < s_oldest || version >= s_tooNew ? $"MySQL {version} cannot be used; ha:mariadb needs {s_oldest} to 8.4"
-        : System.Text.Encoding.UTF8.GetByteCount(settings.ReplicationPassword ?? "") > MostPasswordBytes
-            ? $"MySQL's replicas take passwords of {MostPasswordBytes} bytes at most; set a shorter replication_password" : "";
+        : System.Text.Encoding.UTF8.GetByteCount(settings.ReplicationPassword ?? "") > MaxPasswordBytes
+            ? $"MySQL's replicas take passwords of {MaxPasswordBytes} bytes at most; set a shorter replication_password" : "";
 
-    public override string CopyRefusal(IReadOnlyList<string> configured) =>
-        Array.Find(s_otherFolders, name => ValueOf(configured, name) is not null) is { } option
+    public override string CheckCopySupport(IReadOnlyList<string> configured) =>
+        Array.Find(s_directoryOptions, name => ValueOf(configured, name) is not null) is { } option
             ? $"the server's configuration has {option}: keep all of InnoDB's files in the data folder, and take it out" : "";
 
-    public override IServerCopy CopyFor(MariadbScene scene) => new MysqlCopy(scene);
+    public override IServerCopy CopyFor(MariadbServer server) => new MysqlCopy(server);
 }

@@ -11,19 +11,19 @@ namespace Ha.Mariadb;
 internal sealed class PipedProgram : IDisposable
 {
     // Only the end of stderr is kept, because that is where the cause of a failure appears.
-    private const int KeptLetters = 4000;
+    private const int MaxStderrChars = 4000;
 
     // Resets the OOM score, so that the child does not inherit the daemon's protection from the OOM killer.
     private const string Script = "echo 0 > /proc/self/oom_score_adj; exec \"$@\"";
 
     private readonly Process _process;
-    private readonly StringBuilder _said = new();
+    private readonly StringBuilder _stderr = new();
     private readonly Task _listening;
 
     private PipedProgram(Process process)
     {
         _process = process;
-        _listening = Task.Run(Listen);
+        _listening = Task.Run(ReadStderr);
     }
 
     /// <summary>The child's standard input.</summary>
@@ -60,7 +60,7 @@ internal sealed class PipedProgram : IDisposable
 
     /// <summary>Closes the child's standard input and waits for it to exit. Returns its error message, or empty if it
     /// succeeded.</summary>
-    public async Task<string> End(CancellationToken cancel)
+    public async Task<string> WaitForExit(CancellationToken cancel)
     {
         try
         {
@@ -73,7 +73,7 @@ internal sealed class PipedProgram : IDisposable
 
         await _process.WaitForExitAsync(cancel);
         await _listening;
-        return _process.ExitCode == 0 ? "" : SafeText.Of(LastWords());
+        return _process.ExitCode == 0 ? "" : SafeText.Of(ReadLastError());
     }
 
     /// <inheritdoc/>
@@ -91,21 +91,21 @@ internal sealed class PipedProgram : IDisposable
         _process.Dispose();
     }
 
-    private string LastWords()
+    private string ReadLastError()
     {
-        var lines = _said.ToString().Split(
+        var lines = _stderr.ToString().Split(
             '\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         return lines.LastOrDefault(line => line.Contains("error", StringComparison.OrdinalIgnoreCase)
                 && !line.EndsWith("Aborting", StringComparison.Ordinal))
             ?? lines.LastOrDefault() ?? $"exit code {_process.ExitCode}";
     }
 
-    private async Task Listen()
+    private async Task ReadStderr()
     {
         while (await _process.StandardError.ReadLineAsync() is { } line)
         {
-            _said.Append(line).Append('\n');
-            _said.Remove(0, Math.Max(0, _said.Length - KeptLetters));
+            _stderr.Append(line).Append('\n');
+            _stderr.Remove(0, Math.Max(0, _stderr.Length - MaxStderrChars));
         }
     }
 }

@@ -19,10 +19,10 @@ internal abstract class ServerDialect
 
     /// <summary>The variable that enables semi-sync acknowledgments on a replica. It takes effect at the replica's next
     /// connection.</summary>
-    public abstract string Acknowledging { get; }
+    public abstract string SemiSyncReplica { get; }
 
     /// <summary>The variable that makes commits on a primary wait for a replica's acknowledgment.</summary>
-    public abstract string Waiting { get; }
+    public abstract string SemiSyncPrimary { get; }
 
     /// <summary>The statement that sets the strictest read-only mode that the server supports.</summary>
     public abstract string Seal { get; }
@@ -31,43 +31,43 @@ internal abstract class ServerDialect
     /// has completed.</summary>
     public abstract bool SealsAll { get; }
 
-    /// <summary>The queries whose results <see cref="LookOf"/> parses. They avoid SHOW STATUS, which blocks while a
-    /// commit waits for a replica.</summary>
-    public abstract string LookText { get; }
+    /// <summary>The queries whose results <see cref="ParseStatus"/> parses. They avoid SHOW STATUS, which blocks while
+    /// a commit waits for a replica.</summary>
+    public abstract string StatusSql { get; }
 
     /// <summary>A query that returns the number of commits still waiting for a replica, a space, and the GTID position
     /// that includes them.</summary>
-    public abstract string CompletedText { get; }
+    public abstract string CommitCountSql { get; }
 
     /// <summary>A query for the applier threads that delay STOP REPLICA by a minute after a partly received
     /// transaction. Null if the server does not have this problem.</summary>
-    public abstract string? LingeringText { get; }
+    public abstract string? IdleWorkersSql { get; }
 
     /// <summary>A query that returns a statement to release one specific commit that has waited a long time for its
     /// acknowledgment, without affecting later commits. Null if this is unnecessary because a connecting replica
     /// acknowledges what it already has.</summary>
-    public abstract string? StuckText { get; }
+    public abstract string? StuckCommitSql { get; }
 
     /// <summary>The SQL function that waits until a GTID position is applied, and returns 0 on success.</summary>
     public abstract string WaitFunction { get; }
 
-    /// <summary>Parses the results of <see cref="LookText"/>, which are keyed by column name.</summary>
+    /// <summary>Parses the results of <see cref="StatusSql"/>, which are keyed by column name.</summary>
     /// <exception cref="InvalidOperationException">A value is malformed.</exception>
-    public abstract MariadbLook LookOf(IReadOnlyDictionary<string, string> said);
+    public abstract MariadbStatus ParseStatus(IReadOnlyDictionary<string, string> said);
 
     /// <summary>Returns the statements that configure replication from the given address, starting at the server's
     /// current position.</summary>
-    public abstract string Follow(MariadbSettings settings, string address, MariadbLook look);
+    public abstract string ChangeSourceSql(MariadbSettings settings, string address, MariadbStatus status);
 
     /// <summary>Returns the statements that create the replication user on a read-only server.</summary>
-    public abstract string MakeUser(MariadbSettings settings, uint primaryId);
+    public abstract string CreateUserSql(MariadbSettings settings, uint primaryId);
 
     /// <summary>Returns the statements that make the binlog of a fresh copy start at the given position.</summary>
-    public abstract string BeginCopy(string position);
+    public abstract string InitCopySql(string position);
 
     /// <summary>Returns the statements that the server must run at startup before the agent can connect, or null if
     /// there are none.</summary>
-    public abstract string? FirstStatements(MariadbSettings settings);
+    public abstract string? InitFileSql(MariadbSettings settings);
 
     /// <summary>Returns the dialect-specific part of <see cref="MariadbPrograms.Arguments"/>.</summary>
     public abstract IEnumerable<string> Options(
@@ -75,14 +75,14 @@ internal abstract class ServerDialect
 
     /// <summary>Returns the reason why this server version cannot be used with these settings, or empty if it
     /// can.</summary>
-    public abstract string Refusal(Version version, MariadbSettings settings);
+    public abstract string CheckVersion(Version version, MariadbSettings settings);
 
     /// <summary>Returns the reason why data cannot be copied on this host with these server options, or empty if it
     /// can.</summary>
-    public abstract string CopyRefusal(IReadOnlyList<string> configured);
+    public abstract string CheckCopySupport(IReadOnlyList<string> configured);
 
     /// <summary>Returns the data copy method for this kind of server.</summary>
-    public abstract IServerCopy CopyFor(MariadbScene scene);
+    public abstract IServerCopy CopyFor(MariadbServer server);
 
     /// <summary>Parses the value of a boolean server variable.</summary>
     protected static bool IsOn(string value) => value is not ("0" or "OFF" or "False");

@@ -10,14 +10,14 @@ namespace Ha.Mariadb;
 /// because it is down or reported so. Null while it may acknowledge.</param>
 /// <param name="Covered">The latest sync point that the node has reached; 0 for none.</param>
 /// <param name="Wanted">The sync point that the node must reach before it can be a voter.</param>
-public sealed record FollowerSeen(string Node, bool IsFollowing, long? SilentSince, long Covered, long Wanted);
+public sealed record MariadbReplicaView(string Node, bool IsFollowing, long? SilentSince, long Covered, long Wanted);
 
 /// <summary>The input of <see cref="VoterMachine"/>: the primary's view of its replicas.</summary>
 /// <param name="Self">The primary's node name.</param>
 /// <param name="Record">The committed sync record.</param>
 /// <param name="Point">The number of the latest sync point, a binlog position that replicas report reaching.</param>
 /// <param name="Others">All other nodes.</param>
-public sealed record VoterView(string Self, SyncRecord Record, long Point, ValueList<FollowerSeen> Others);
+public sealed record VoterView(string Self, SyncRecord Record, long Point, ValueList<MariadbReplicaView> Others);
 
 /// <summary>The next step that <see cref="VoterMachine"/> asks the primary to take.</summary>
 public abstract record VoterStep
@@ -27,10 +27,10 @@ public abstract record VoterStep
     }
 
     /// <summary>Do nothing. <paramref name="Note"/> is a warning for the administrator, or empty.</summary>
-    public sealed record Rest(string Note) : VoterStep;
+    public sealed record Idle(string Note) : VoterStep;
 
     /// <summary>Publish the current end of the binlog as a new sync point with this number.</summary>
-    public sealed record Mark(long Number) : VoterStep;
+    public sealed record NewPoint(long Number) : VoterStep;
 
     /// <summary>Commit this sync record to the cluster log.</summary>
     public sealed record Commit(SyncRecord Record) : VoterStep;
@@ -50,7 +50,7 @@ public static class VoterMachine
         var wanted = view.Others.Where(one => one.IsFollowing).Select(one => one.Wanted).DefaultIfEmpty().Max();
         if (wanted > view.Point)
         {
-            return new VoterStep.Mark(wanted);
+            return new VoterStep.NewPoint(wanted);
         }
 
         // Replicas that are connected and caught up may acknowledge commits once the next sync record lists them.
@@ -69,18 +69,18 @@ public static class VoterMachine
             node => node != view.Self && silent.TrueForAll(one => one.Node != node)).ToList();
         if (rest.Count == record.Voters.Count || rest.Count == 0)
         {
-            return new VoterStep.Rest(NoteOf(view));
+            return new VoterStep.Idle(NoteOf(view));
         }
 
         // Before a voter is removed, the remaining voters must reach a later sync point. That covers whatever only the
         // removed voter had: a replica received it before it stopped acknowledging, and this node had it before its
         // promotion.
         var since = silent.Select(one => one.SilentSince!.Value).DefaultIfEmpty().Max();
-        return since >= view.Point ? new VoterStep.Mark(view.Point + 1)
+        return since >= view.Point ? new VoterStep.NewPoint(view.Point + 1)
             : rest.TrueForAll(node =>
                 view.Others.Any(one => one.Node == node && one.IsFollowing && one.Covered > since))
                 ? Write(record, rest)
-                : new VoterStep.Rest(NoteOf(view));
+                : new VoterStep.Idle(NoteOf(view));
     }
 
     /// <summary>Returns the sync record for a promotion. The voters are unchanged, because they still hold the
@@ -106,7 +106,7 @@ public static class VoterMachine
     /// <summary>True if a server's data is known to be a prefix of the current primary's history: the server already
     /// replicated from that primary, or its data ends at or before the point of promotion. False if this cannot be
     /// determined from the positions.</summary>
-    public static bool IsBeginning(SyncRecord record, WalPosition own) => own.Timeline == record.Reached.Timeline
+    public static bool IsPrefix(SyncRecord record, WalPosition own) => own.Timeline == record.Reached.Timeline
         || (own.Timeline == record.Reached.Timeline - 1 && own.Lsn <= record.Reached.Lsn);
 
     private static VoterStep.Commit Write(SyncRecord record, IEnumerable<string> voters) =>

@@ -6,58 +6,58 @@ namespace Ha.Mariadb;
 /// <remarks>One connection waits on behalf of a whole commit group. Killing it makes the other commits of the group
 /// report success, including those that join later. New writes are therefore blocked first, and the waiting connections
 /// are killed last.</remarks>
-internal sealed class WaitingCommits(MariadbScene scene)
+internal sealed class WaitingCommits(MariadbServer server)
 {
     private const string Threads = "select id from information_schema.processlist where";
     private const string Waits = "state like 'Waiting for semi-sync ACK%'";
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan s_lookInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Ends any commits that have waited for a replica for two seconds. All clients are disconnected, so none
     /// of them sees such a commit succeed.</summary>
     public async Task Free(CancellationToken cancel)
     {
-        if (await scene.Texts($"{Threads} {Waits} and time >= 2", cancel) is not [_, ..])
+        if (await server.QueryColumn($"{Threads} {Waits} and time >= 2", cancel) is not [_, ..])
         {
             return;
         }
 
-        using var side = await MariadbSession.Open(scene.Settings, scene.Account);
-        var locking = side.Do("flush tables with read lock", s_timeout * 2, CancellationToken.None);
+        using var side = await MariadbSession.Open(server.Settings, server.Account);
+        var locking = side.Execute("flush tables with read lock", s_timeout * 2, CancellationToken.None);
         try
         {
             // Wait until the FLUSH statement is queued for its lock. From then on, new writes queue behind it.
-            while (!locking.IsCompleted && await scene.Texts(
+            while (!locking.IsCompleted && await server.QueryColumn(
                 $"{Threads} id = {side.Id} and state = 'Waiting for backup lock'", cancel) is not [_])
             {
-                await Task.Delay(s_lookInterval, scene.Time, cancel);
+                await Task.Delay(s_pollInterval, server.Time, cancel);
             }
 
-            if (!locking.IsCompleted && !await SendAway())
+            if (!locking.IsCompleted && !await DisconnectAll())
             {
-                scene.Log("the server may acknowledge without a copy, and is killed: its clients could not be sent away");
-                await scene.End(isClean: false, s_timeout);
+                server.Log("the server may acknowledge without a copy, and is killed: its clients could not be sent away");
+                await server.Terminate(isClean: false, s_timeout);
             }
         }
         finally
         {
-            await scene.Do($"kill connection {side.Id}", CancellationToken.None);
+            await server.Execute($"kill connection {side.Id}", CancellationToken.None);
             await locking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     // Takes no cancellation token: stopping halfway could let a client see a commit succeed that no replica has.
-    private async Task<bool> SendAway()
+    private async Task<bool> DisconnectAll()
     {
-        scene.Log("sends away clients whose commits no replica can have yet: the first copy could not be made otherwise");
-        var spared = $"({Waits} or (user = {MariadbSession.Quoted(scene.Settings.User)} and not state <=> 'Commit'))";
+        server.Log("sends away clients whose commits no replica can have yet: the first copy could not be made otherwise");
+        var spared = $"({Waits} or (user = {MariadbSession.Quoted(server.Settings.User)} and not state <=> 'Commit'))";
         var areGone = false;
-        for (var began = scene.Time.GetTimestamp(); scene.Time.GetElapsedTime(began) < s_timeout;)
+        for (var began = server.Time.GetTimestamp(); server.Time.GetElapsedTime(began) < s_timeout;)
         {
-            areGone = areGone || await scene.SendClientsAway(CancellationToken.None, spared);
+            areGone = areGone || await server.DisconnectClients(CancellationToken.None, spared);
             var left = !areGone ? null
-                : await scene.Texts($"{Threads} {Waits} or state = 'Commit'", CancellationToken.None);
+                : await server.QueryColumn($"{Threads} {Waits} or state = 'Commit'", CancellationToken.None);
             if (left is [])
             {
                 return true;
@@ -65,10 +65,10 @@ internal sealed class WaitingCommits(MariadbScene scene)
 
             foreach (var id in left ?? [])
             {
-                await scene.Do($"kill connection {id}", CancellationToken.None);
+                await server.Execute($"kill connection {id}", CancellationToken.None);
             }
 
-            await Task.Delay(s_lookInterval, scene.Time);
+            await Task.Delay(s_pollInterval, server.Time);
         }
 
         return false;

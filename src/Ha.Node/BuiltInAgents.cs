@@ -20,11 +20,11 @@ internal static class BuiltInAgents
         VirtualRouterAgent.Registration,
     ];
 
-    private static readonly AsyncLocal<BuiltInAgent?> s_trial = new();
+    private static readonly AsyncLocal<BuiltInAgent?> s_testAgent = new();
 
     /// <summary>The agents, including one that a test has added.</summary>
-    public static AgentCatalog Catalog => new(s_trial.Value is { } trial ? [.. s_all, trial] : s_all);
+    public static AgentCatalog Catalog => new(s_testAgent.Value is { } trial ? [.. s_all, trial] : s_all);
 
     /// <summary>Registers an extra agent for the current async flow only. Used by tests.</summary>
-    internal static void Try(BuiltInAgent trial) => s_trial.Value = trial;
+    internal static void RegisterForTest(BuiltInAgent trial) => s_testAgent.Value = trial;
 }

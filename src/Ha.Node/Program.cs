@@ -6,5 +6,5 @@ using Ha.Node.Events;
 return AgentTools.Called() is { } tool
     ? await AgentTools.Run(tool, args, () => BuiltInAgents.Catalog, Console.Out, Console.Error)
     : args is [HistoryProcess.Verb, .. var order]
-    ? HistoryProcess.CarryOut(order, Console.In, Console.Out, Console.Error)
+    ? HistoryProcess.RunChild(order, Console.In, Console.Out, Console.Error)
     : await CommandTree.Run(args);

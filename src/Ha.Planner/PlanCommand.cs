@@ -66,7 +66,7 @@ internal static class PlanCommand
 
         var diagnostics = new DiagnosticList();
         using var file = File.OpenRead(path);
-        HeapRoom.Take(file.Length);
+        HeapTuning.Reserve(file.Length);
         var cib = CibXmlReader.Read(file, path, diagnostics);
         foreach (var diagnostic in diagnostics.Items)
         {

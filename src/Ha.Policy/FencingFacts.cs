@@ -25,7 +25,7 @@ public static class FencingFacts
 
     /// <summary>Returns the fence devices that a node may not use. Any node may use any device unless a location
     /// constraint bans the device from that node. Source: Pacemaker Explained, "Fencing Resources".</summary>
-    public static ValueList<string> Forbidden(Cib cib, string node, long now)
+    public static ValueList<string> ForbiddenDevices(Cib cib, string node, long now)
     {
         var configuration = cib.Configuration;
         if (!configuration.Constraints.Any(constraint => constraint is LocationConstraint)
@@ -36,7 +36,7 @@ public static class FencingFacts
 
         // Only fence devices and location constraints matter here, so drop the other resources and the operation
         // history.
-        var run = Scheduler.View(
+        var run = Scheduler.Unpack(
             cib with
             {
                 Configuration = configuration with
@@ -89,7 +89,7 @@ public static class FencingFacts
                     .ToValueList(),
             },
         };
-        var run = Scheduler.View(LiveInput.Of(seen, now), now);
+        var run = Scheduler.Unpack(LiveInput.Of(seen, now), now);
         return run.Options.PriorityFencingDelayMs <= 0 || run.FindNode(target) is not { } node
             || run.Nodes.Where(each => !each.IsRemoteKind).Select(each => each.Priority).Distinct().Count() < 2
                 ? null : TimeSpan.FromMilliseconds(FenceActions.PriorityDelayMs(run, node));

@@ -24,7 +24,7 @@ public static class LocationFacts
             return [];
         }
 
-        var run = Scheduler.View(cib, now);
+        var run = Scheduler.Unpack(cib, now);
         ConstraintStages.Unpack(run);
         return run.Locations
             .SelectMany(location => location.Nodes

@@ -44,7 +44,7 @@ public static class PolicyEngine
     // Returns the next time at which the plan can change without a CIB change; null for never.
     private static long? RecheckAt(PolicyRun run, Cib cib, long now)
     {
-        var earliest = Rules.RuleOutcome.Earlier(run.RecheckAt, HoursAndDays.NextLook(cib.Configuration, now));
+        var earliest = Rules.RuleOutcome.Earlier(run.RecheckAt, DateSpecRecheck.NextRecheck(cib.Configuration, now));
         earliest = Rules.RuleOutcome.Earlier(earliest, DampenedValues.NextDue(cib.Status, now));
         foreach (var state in cib.Status.Nodes)
         {

@@ -7,16 +7,16 @@ public static class CommitChecks
 {
     /// <summary>True if commits wait for the synchronous standbys to flush under this <c>synchronous_commit</c>
     /// value.</summary>
-    public static bool IsPromised(string setting) => setting is "on" or "remote_apply";
+    public static bool WaitsForStandbys(string setting) => setting is "on" or "remote_apply";
 
     /// <summary>Returns the <c>synchronous_commit</c> value to start the server with: the configured value if it is
     /// safe, otherwise "on".</summary>
-    public static string Promised(string configured) => IsPromised(configured) ? configured : "on";
+    public static string SafeValue(string configured) => WaitsForStandbys(configured) ? configured : "on";
 
     /// <summary>A query that lists the roles and databases whose own <c>synchronous_commit</c> setting does not wait
     /// for standbys, or returns NULL if there are none. Overrides in sessions and functions cannot be
     /// detected.</summary>
-    public const string ExceptionsText =
+    public const string OverridesSql =
         "select string_agg(concat_ws(' in ', 'role ' || r.rolname, 'database ' || d.datname) || ' (' || c || ')', ', ' order by 1) "
         + "from (select setrole, setdatabase, unnest(setconfig) as c from pg_db_role_setting) s "
         + "left join pg_roles r on r.oid = setrole left join pg_database d on d.oid = setdatabase "

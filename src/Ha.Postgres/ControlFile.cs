@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace Ha.Postgres;
 
 /// <summary>The header of PostgreSQL's <c>global/pg_control</c> file, whose layout is the same in all versions that
-/// <see cref="ServerVersions"/> supports.</summary>
+/// <see cref="PostgresVersions"/> supports.</summary>
 /// <param name="SystemId">The database system identifier.</param>
 /// <param name="State">The state of the server that last used the data.</param>
 /// <param name="Checkpoint">The LSN of the latest checkpoint.</param>
@@ -17,7 +17,7 @@ public sealed record ControlFile(ulong SystemId, DataState State, ulong Checkpoi
     private const int ShutDownInRecovery = 2;
 
     /// <summary>True if the server was shut down cleanly.</summary>
-    public bool IsAtRest { get; init; }
+    public bool IsShutDown { get; init; }
 
     /// <summary>Decodes the start of a control file. Source: src/include/catalog/pg_control.h of PostgreSQL.</summary>
     /// <returns>False, with an error message, if the bytes are not a supported control file.</returns>
@@ -32,11 +32,11 @@ public sealed record ControlFile(ulong SystemId, DataState State, ulong Checkpoi
         }
 
         var version = BinaryPrimitives.ReadUInt32LittleEndian(bytes[8..]);
-        if (!Enumerable.Range(ServerVersions.Oldest, ServerVersions.Newest - ServerVersions.Oldest + 1)
-            .Any(major => ServerVersions.ControlVersionOf(major) == version))
+        if (!Enumerable.Range(PostgresVersions.Oldest, PostgresVersions.Newest - PostgresVersions.Oldest + 1)
+            .Any(major => PostgresVersions.ControlVersionOf(major) == version))
         {
-            error = $"global/pg_control has version {version}: it is of no PostgreSQL from {ServerVersions.Oldest} to "
-                + $"{ServerVersions.Newest}, which are known";
+            error = $"global/pg_control has version {version}: it is of no PostgreSQL from {PostgresVersions.Oldest} to "
+                + $"{PostgresVersions.Newest}, which are known";
             return false;
         }
 
@@ -59,7 +59,7 @@ public sealed record ControlFile(ulong SystemId, DataState State, ulong Checkpoi
             BinaryPrimitives.ReadUInt64LittleEndian(bytes[32..]),
                 (int)BinaryPrimitives.ReadUInt32LittleEndian(bytes[48..]))
         {
-            IsAtRest = at is ShutDown or ShutDownInRecovery,
+            IsShutDown = at is ShutDown or ShutDownInRecovery,
         };
         return true;
     }

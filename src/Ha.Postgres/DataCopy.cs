@@ -20,12 +20,12 @@ internal sealed class DataCopy
     private DataCopy(string data, string? log) => (_data, _log) = (data, log);
 
     /// <summary>The staging directory that pg_basebackup writes to.</summary>
-    public string Fresh => Path.Combine(_data, FreshName);
+    public string StagingPath => Path.Combine(_data, FreshName);
 
     /// <summary>True if a complete backup exists whose installation was interrupted, so that only
     /// <see cref="PutInPlace"/> remains to be done.</summary>
     public bool IsComplete => Directory.Exists(Path.Combine(_data, CompleteName))
-        || Directory.Exists(Path.Combine(_data, FolderPlace.MovingName));
+        || Directory.Exists(Path.Combine(_data, DataDirectorySwap.MovingName));
 
     /// <summary>The extra pg_basebackup arguments that stage the WAL directory and the tablespaces.</summary>
     public required IReadOnlyList<string> Arguments { get; init; }
@@ -50,11 +50,11 @@ internal sealed class DataCopy
         if (File.Exists(Path.Combine(data, VersionFile)))
         {
             // Any leftovers of an earlier backup are older than the current data, so discard them.
-            FolderPlace.Delete(Path.Combine(data, CompleteName));
-            FolderPlace.Delete(Path.Combine(data, FolderPlace.MovingName));
+            DataDirectorySwap.Delete(Path.Combine(data, CompleteName));
+            DataDirectorySwap.Delete(Path.Combine(data, DataDirectorySwap.MovingName));
         }
         else if (!copy.IsComplete
-            && FolderPlace.Entries(data).Find(
+            && DataDirectorySwap.Entries(data).Find(
                 name => name is not (FreshName or LogName or StartLogName)) is { } stranger)
         {
             throw new IOException(
@@ -63,7 +63,7 @@ internal sealed class DataCopy
 
         foreach (var folder in copy.IsComplete ? [] : tablespaces.Append(data).Concat(log is null ? [] : [log]))
         {
-            FolderPlace.Delete(Path.Combine(folder, FreshName));
+            DataDirectorySwap.Delete(Path.Combine(folder, FreshName));
         }
 
         return copy;
@@ -76,7 +76,7 @@ internal sealed class DataCopy
         var complete = Path.Combine(_data, CompleteName);
         if (!IsComplete)
         {
-            Directory.Move(Fresh, complete);
+            Directory.Move(StagingPath, complete);
         }
 
         File.Delete(Path.Combine(_data, VersionFile));
@@ -89,7 +89,7 @@ internal sealed class DataCopy
                     // Replace only this version's subdirectory. The tablespace may also hold subdirectories of other
                     // PostgreSQL versions.
                     var place = Path.GetDirectoryName(target)!;
-                    FolderPlace.Take(
+                    DataDirectorySwap.ReplaceContents(
                         place, FreshName, name => Directory.Exists(Path.Combine(target, name)), VersionFile);
                     Relink(link, place);
                 }
@@ -97,18 +97,18 @@ internal sealed class DataCopy
 
             if (_log is not null)
             {
-                FolderPlace.Take(_log, FreshName, _ => true, VersionFile);
+                DataDirectorySwap.ReplaceContents(_log, FreshName, _ => true, VersionFile);
                 Relink(Path.Combine(complete, LogName), HasLogDisk ? null : _log);
             }
         }
 
-        FolderPlace.Take(_data, CompleteName, name => !HasLogDisk || name != LogName, VersionFile);
+        DataDirectorySwap.ReplaceContents(_data, CompleteName, name => !HasLogDisk || name != LogName, VersionFile);
         return true;
     }
 
     private static void Relink(string link, string? target)
     {
-        FolderPlace.Delete(link);
+        DataDirectorySwap.Delete(link);
         if (target is not null)
         {
             Directory.CreateSymbolicLink(link, target);

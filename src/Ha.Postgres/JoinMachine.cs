@@ -28,12 +28,12 @@ public enum DataState
 /// <param name="Fork">The LSN at which the primary's timeline forked from the local one; null if it is unknown or there
 /// is no fork.</param>
 /// <param name="RewindFailed">True if pg_rewind was tried and failed.</param>
-/// <param name="IsAside">True if the server ran as a standby and cannot replicate because its WAL has diverged from the
-/// primary's.</param>
-/// <param name="HasHeirs">True if promotable standbys exist and have not yet had time to be promoted.</param>
+/// <param name="IsDiverged">True if the server ran as a standby and cannot replicate because its WAL has diverged from
+/// the primary's.</param>
+/// <param name="HasSuccessors">True if promotable standbys exist and have not yet had time to be promoted.</param>
 public sealed record JoinView(
     string Self, SyncRecord? Record, DataState Data, ulong SystemId, WalPosition Own, bool IsPrimaryUp, ulong? Fork,
-    bool RewindFailed, bool IsAside, bool HasHeirs)
+    bool RewindFailed, bool IsDiverged, bool HasSuccessors)
 {
     /// <summary>True if the primary has completed its first checkpoint since promotion, which pg_rewind needs to see
     /// the new timeline.</summary>
@@ -79,11 +79,11 @@ public static class JoinMachine
         // Let a standby take over: it can be promoted immediately, whereas crash recovery takes time proportional to
         // the WAL. Also, until the virtual IP has moved, it is better to refuse clients than to let them connect to a
         // standby.
-        { Data: DataState.PrimaryCrashed or DataState.PrimaryAtRest, HasHeirs: true }
+        { Data: DataState.PrimaryCrashed or DataState.PrimaryAtRest, HasSuccessors: true }
             when view.Record.Primary == view.Self => JoinStep.Wait,
         _ when view.Record.Primary == view.Self => JoinStep.Start,
         { RewindFailed: true } => view.IsPrimaryUp ? JoinStep.Clone : JoinStep.Wait,
-        { IsAside: true } => view.IsPrimaryUp ? JoinStep.Rewind : JoinStep.Wait,
+        { IsDiverged: true } => view.IsPrimaryUp ? JoinStep.Rewind : JoinStep.Wait,
         { Data: DataState.Standby } => JoinStep.Start,
         // This node was a primary, and another node has been promoted since.
         _ when !view.IsPrimaryUp => JoinStep.Wait,

@@ -16,10 +16,11 @@ internal sealed class PostgresAgent(IClusterFacts facts, TimeProvider time, Acti
     public static readonly BuiltInAgent Registration = new()
     {
         Metadata = PostgresSettings.Metadata,
-        Make = around => new PostgresAgent(around.Facts, around.Time, around.Log) { ServerEnded = around.ServerEnded },
+        Create = around => new PostgresAgent(
+            around.Facts, around.Time, around.Log) { ServerEnded = around.ServerEnded },
         CheckFile = PostgresFileChecks.Check,
-        InspectHost = HostInspection.Of,
-        Workload = new("postgresql", 5432, "postgres", "postgres", WorkloadRun.Run, WorkloadRun.Clean),
+        InspectHost = PostgresHostInspection.Of,
+        Workload = new("postgresql", 5432, "postgres", "postgres", PostgresWorkload.Run, PostgresWorkload.Clean),
     };
 
     /// <inheritdoc/>
@@ -30,26 +31,27 @@ internal sealed class PostgresAgent(IClusterFacts facts, TimeProvider time, Acti
     protected override string UserOf(PostgresSettings settings) => settings.User;
 
     /// <inheritdoc/>
-    protected override ServerAccount AccountOf(PostgresInstance instance) => instance.Scene.Account;
+    protected override ServerAccount AccountOf(PostgresInstance instance) => instance.Server.Account;
 
     /// <inheritdoc/>
-    protected override bool TryTake(PostgresInstance instance, PostgresSettings settings)
+    protected override bool TryUpdateSettings(PostgresInstance instance, PostgresSettings settings)
     {
-        if (instance.Scene.Settings.Data != settings.Data)
+        if (instance.Server.Settings.Data != settings.Data)
         {
             return false;
         }
 
-        instance.Scene.Take(settings);
+        instance.Server.UpdateSettings(settings);
         return true;
     }
 
     /// <inheritdoc/>
-    protected override PostgresInstance Make(
-        PostgresSettings settings, ServerAccount account, InstanceFacts own, TimeProvider clock, Action<string> tell,
+    protected override PostgresInstance CreateInstance(
+        PostgresSettings settings, ServerAccount account, InstanceFacts own, TimeProvider clock,
+        Action<string> writeLog,
         Action ended) =>
-        new(new ServerScene(settings, account, own, clock, tell), ended);
+        new(new PostgresServer(settings, account, own, clock, writeLog), ended);
 
     /// <inheritdoc/>
-    protected override bool IsExpected(Exception failure) => ServerScene.IsExpected(failure);
+    protected override bool IsExpected(Exception failure) => PostgresServer.IsExpected(failure);
 }

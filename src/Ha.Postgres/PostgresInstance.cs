@@ -11,109 +11,110 @@ internal sealed class PostgresInstance : IDatabaseInstance
 {
     // The fraction of an operation's timeout that is used for stopping the server. The rest is reserved for publishing
     // the new state.
-    private const double EndShare = 0.95;
+    private const double StopShare = 0.95;
 
-    private static readonly TimeSpan s_lookInterval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan s_readyInterval = TimeSpan.FromMilliseconds(10);
     // How long a newly launched server may take to create its lock file.
     private static readonly TimeSpan s_appearTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_tellTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_publishTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly ServerScene _scene;
-    private readonly StandbyJoin _join;
-    private readonly PrimaryCare _care;
-    private readonly ServerPromotion _promotion;
-    private readonly ServerTurns _turns = new();
+    private readonly PostgresServer _server;
+    private readonly PostgresFollower _join;
+    private readonly PostgresPrimaryLoop _primaryLoop;
+    private readonly PostgresPromotion _promotion;
+    private readonly ServerLock _serverLock = new();
     private readonly HashSet<string> _answered = new(StringComparer.Ordinal);
     private readonly Action _ended;
     private volatile ServerRole _wanted = ServerRole.Stopped;
     private volatile string _failure = "";
-    private long _lookedAt;
+    private long _polledAt;
     private int _watched;
     private volatile int _orphaned;
 
     /// <summary>Creates the instance and starts its reconcile loop.</summary>
     /// <param name="ended">Called when the server process exits, so that a monitor runs immediately.</param>
-    public PostgresInstance(ServerScene scene, Action ended)
+    public PostgresInstance(PostgresServer server, Action ended)
     {
-        (_scene, _ended) = (scene, ended);
-        (_join, _care, _promotion) = (new StandbyJoin(scene), new PrimaryCare(scene), new ServerPromotion(scene));
-        _ = Task.Run(() => _turns.Watch(
-            scene.Facts.Cluster, scene.Time, Round,
-            () => s_lookInterval,
-            e => ServerScene.IsExpected(e) || e is UnauthorizedAccessException, scene.Log));
+        (_server, _ended) = (server, ended);
+        (_join, _primaryLoop, _promotion) =
+            (new PostgresFollower(server), new PostgresPrimaryLoop(server), new PostgresPromotion(server));
+        _ = Task.Run(() => _serverLock.RunLoop(
+            server.Facts.Cluster, server.Time, Reconcile,
+            () => s_pollInterval,
+            e => PostgresServer.IsExpected(e) || e is UnauthorizedAccessException, server.Log));
     }
 
-    public ServerScene Scene => _scene;
+    public PostgresServer Server => _server;
 
     /// <inheritdoc/>
-    public Task<string> Missing(CancellationToken cancel) => Task.FromResult(_scene.Programs.Missing());
+    public Task<string> CheckInstalled(CancellationToken cancel) => Task.FromResult(_server.Programs.CheckInstalled());
 
     /// <summary>Starts the server as a standby. May return before the server is running, because a former primary may
     /// have to wait for the new primary, whose promotion must not be blocked by this action.</summary>
     public async Task<(int Code, string Reason)> Start(TimeSpan limit, CancellationToken cancel)
     {
-        if (_scene.Programs.Missing() is { Length: > 0 } missing)
+        if (_server.Programs.CheckInstalled() is { Length: > 0 } missing)
         {
             return (NotInstalled, missing);
         }
 
-        if (_scene.Folder.HasData && _scene.Folder.Control() is (null, var unreadable))
+        if (_server.DataDirectory.HasData && _server.DataDirectory.Control() is (null, var unreadable))
         {
             return (NotInstalled, unreadable);
         }
 
-        using var turn = await _turns.Take(cancel);
-        if (_scene.Process.Find() && await _scene.Look(cancel) is { IsPrimary: true }
-            && !await _scene.End(limit / 2))
+        using var locked = await _serverLock.Acquire(cancel);
+        if (_server.Process.Find() && await _server.QueryStatus(cancel) is { IsPrimary: true }
+            && !await _server.Terminate(limit / 2))
         {
             return (Failed, "a primary runs here, and cannot be ended");
         }
 
         _failure = "";
-        _join.Begin();
+        _join.Reset();
         _wanted = ServerRole.Standby;
         var step = _join.Plan();
         if (step == JoinStep.Refuse)
         {
             await _join.Step(cancel);
-            return (NotInstalled, _join.Trouble);
+            return (NotInstalled, _join.Error);
         }
 
-        if (step == JoinStep.Start && !_scene.Process.IsAlive()
+        if (step == JoinStep.Start && !_server.Process.IsAlive()
             && await _join.Step(cancel) is { Length: > 0 } error)
         {
             return (Failed, error);
         }
 
         // Wait for a normal startup only. Rewinding, cloning and waiting for a primary continue in the background.
-        var began = _scene.Time.GetTimestamp();
-        while (step == JoinStep.Start && await _scene.Look(cancel) is null)
+        var began = _server.Time.GetTimestamp();
+        while (step == JoinStep.Start && await _server.QueryStatus(cancel) is null)
         {
-            if (!_scene.Process.Find() && _scene.Time.GetElapsedTime(began) > s_appearTimeout)
+            if (!_server.Process.Find() && _server.Time.GetElapsedTime(began) > s_appearTimeout)
             {
                 // A full disk is not reported as a failed start. The reconcile loop retries until space is available.
-                return _scene.Folder.Space().Length > 0 ? (Ok, "")
-                    : (Failed, $"the server ended as it started: {_scene.Folder.LastWords()}");
+                return _server.DataDirectory.DiskWarning().Length > 0 ? (Ok, "")
+                    : (Failed, $"the server ended as it started: {_server.DataDirectory.ReadLastError()}");
             }
 
             // Let a long crash recovery continue in the background. The recurring monitor tracks it.
-            if (_scene.Time.GetElapsedTime(began) > limit / 2)
+            if (_server.Time.GetElapsedTime(began) > limit / 2)
             {
                 return (Ok, "");
             }
 
-            await Task.Delay(s_readyInterval, _scene.Time, cancel);
+            await Task.Delay(s_readyInterval, _server.Time, cancel);
         }
 
-        await Round(cancel);
+        await Reconcile(cancel);
         return (Ok, "");
     }
 
     /// <summary>Stops the server.</summary>
     public async Task<(int Code, string Reason)> Stop(TimeSpan limit)
     {
-        var (_, error) = await Lower(ServerRole.Stopped, limit);
+        var (_, error) = await StopServer(ServerRole.Stopped, limit);
         return error.Length == 0 ? (Ok, "") : (Failed, error);
     }
 
@@ -121,19 +122,20 @@ internal sealed class PostgresInstance : IDatabaseInstance
     /// restarts the server as a standby.</summary>
     public async Task<(int Code, string Reason)> Demote(TimeSpan limit)
     {
-        var isPrimary = _wanted == ServerRole.Primary || _scene.Last is { IsPrimary: true } || !_scene.Process.Find();
+        var isPrimary = _wanted == ServerRole.Primary || _server.LastStatus is { IsPrimary: true }
+            || !_server.Process.Find();
         if (!isPrimary)
         {
             return (Ok, "");
         }
 
-        _join.Begin();
+        _join.Reset();
 
         // If the server's exit was already published as the Unfit score, keep that score until the server replicates
         // again. Changing it would cost another cluster commit while clients wait for the failover.
-        var score = _scene.Facts.ScoreOf(_scene.Facts.Cluster.Self) == PromotionScoreMachine.Unfit
-            ? PromotionScoreMachine.Unfit : (int?)null;
-        var (_, error) = await Lower(ServerRole.Standby, limit, score);
+        var score = _server.Facts.ScoreOf(_server.Facts.Cluster.Self) == PromotionScoreRules.Unfit
+            ? PromotionScoreRules.Unfit : (int?)null;
+        var (_, error) = await StopServer(ServerRole.Standby, limit, score);
         if (error.Length > 0)
         {
             return (Failed, error);
@@ -141,46 +143,46 @@ internal sealed class PostgresInstance : IDatabaseInstance
 
         // Start publishing the final WAL position before returning the result, so that the next promotion candidate
         // already has it.
-        _ = Quiet(TellEnd);
+        _ = IgnoreTimeout(PublishFinalPosition);
         return (Ok, "");
     }
 
-    private async Task TellEnd()
+    private async Task PublishFinalPosition()
     {
-        using var patience = new CancellationTokenSource(s_tellTimeout, _scene.Time);
-        var facts = _scene.Facts;
-        if (facts.Record is { } record && record.Primary == facts.Cluster.Self && !_scene.Process.IsAlive()
-            && await _scene.Report(patience.Token) is { IsAtRest: true } own)
+        using var deadline = new CancellationTokenSource(s_publishTimeout, _server.Time);
+        var facts = _server.Facts;
+        if (facts.Record is { } record && record.Primary == facts.Cluster.Self && !_server.Process.IsAlive()
+            && await _server.GetDataReport(deadline.Token) is { IsAtRest: true } own)
         {
-            await facts.AnswerAtEnd(record, own, patience.Token);
+            await facts.PublishFinalPosition(record, own, deadline.Token);
         }
     }
 
     /// <summary>Promotes the server to primary.</summary>
     public async Task<(int Code, string Reason)> Promote(TimeSpan limit, CancellationToken cancel)
     {
-        using var turn = await _turns.Take(cancel);
-        if (_scene.Last is { IsPrimary: true } && _wanted == ServerRole.Primary && _scene.Process.IsAlive())
+        using var locked = await _serverLock.Acquire(cancel);
+        if (_server.LastStatus is { IsPrimary: true } && _wanted == ServerRole.Primary && _server.Process.IsAlive())
         {
             return (Ok, "");
         }
 
-        if (!_scene.Process.Find())
+        if (!_server.Process.Find())
         {
-            return (Failed, _join.Trouble.Length > 0 ? _join.Trouble : "the server does not run yet");
+            return (Failed, _join.Error.Length > 0 ? _join.Error : "the server does not run yet");
         }
 
         var (list, error) = await _promotion.Run(limit / 2, cancel);
         if (list is null)
         {
-            _scene.Log($"is not promoted: {error}");
+            _server.Log($"is not promoted: {error}");
             return (Failed, error);
         }
 
         _wanted = ServerRole.Primary;
         _failure = "";
-        _care.Begin(list);
-        _scene.SayPromoted();
+        _primaryLoop.Reset(list);
+        _server.MarkPromoted();
         WatchProcess();
         return (Ok, "");
     }
@@ -189,7 +191,7 @@ internal sealed class PostgresInstance : IDatabaseInstance
     /// loop. This normally takes microseconds.</summary>
     public async Task<(int Code, string Reason)> Monitor(CancellationToken cancel)
     {
-        if (_scene.Process.IsAlive() || _scene.Process.Find())
+        if (_server.Process.IsAlive() || _server.Process.Find())
         {
             if (_wanted == ServerRole.Stopped)
             {
@@ -198,17 +200,17 @@ internal sealed class PostgresInstance : IDatabaseInstance
 
             return _failure.Length > 0
                 ? (_wanted == ServerRole.Primary ? FailedPromoted : Failed, _failure)
-                : _scene.Silence > _scene.Settings.SilenceTimeout && _scene.Last is not null
+                : _server.SinceLastReply > _server.Settings.SilenceTimeout && _server.LastStatus is not null
                 ? (_wanted == ServerRole.Primary ? FailedPromoted : Failed,
-                    $"the server has not answered for {_scene.Silence.TotalSeconds:0.0} s")
-                : _scene.Last is { IsPrimary: true } && _wanted == ServerRole.Primary ? (RunningPromoted, "")
-                : _join.Trouble.Length > 0 ? (Degraded, _join.Trouble) : (Ok, "");
+                    $"the server has not answered for {_server.SinceLastReply.TotalSeconds:0.0} s")
+                : _server.LastStatus is { IsPrimary: true } && _wanted == ServerRole.Primary ? (RunningPromoted, "")
+                : _join.Error.Length > 0 ? (Degraded, _join.Error) : (Ok, "");
         }
 
         if (_wanted == ServerRole.Standby && _failure.Length == 0)
         {
-            return _join.Trouble.Length > 0 || _scene.Last is null
-                ? (Degraded, _join.Trouble.Length > 0 ? _join.Trouble : "is on its way to follow")
+            return _join.Error.Length > 0 || _server.LastStatus is null
+                ? (Degraded, _join.Error.Length > 0 ? _join.Error : "is on its way to follow")
                 : (NotRunning, "the server ended");
         }
 
@@ -217,16 +219,16 @@ internal sealed class PostgresInstance : IDatabaseInstance
             // Lower the promotion score before the scheduler runs, so that a standby is promoted. If no standby can be,
             // this node remains the one to restart as primary. The monitor does not wait for the cleanup; the next
             // action does, through the server lock.
-            _scene.Log("the server's process is gone");
+            _server.Log("the server's process is gone");
             if (_orphaned != _watched)
             {
-                _scene.Process.KillOrphans();
+                _server.Process.KillOrphans();
             }
 
-            var score = _scene.Facts.HasHeirs ? PromotionScoreMachine.Unfit : (int?)null;
-            var telling = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            var lowering = Lower(ServerRole.Stopped, TimeSpan.FromSeconds(5), score, telling.SetResult);
-            await (await Task.WhenAny(telling.Task, lowering));
+            var score = _server.Facts.HasSuccessors ? PromotionScoreRules.Unfit : (int?)null;
+            var publishing = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            var lowering = StopServer(ServerRole.Stopped, TimeSpan.FromSeconds(5), score, publishing.SetResult);
+            await (await Task.WhenAny(publishing.Task, lowering));
             return (NotRunning, _failure);
         }
 
@@ -237,43 +239,43 @@ internal sealed class PostgresInstance : IDatabaseInstance
     /// <inheritdoc/>
     public void Dispose()
     {
-        _turns.Dispose();
-        _scene.Dispose();
+        _serverLock.Dispose();
+        _server.Dispose();
     }
 
     private async Task Adopt(CancellationToken cancel)
     {
-        using var turn = await _turns.Take(cancel);
-        if (_wanted != ServerRole.Stopped || await _scene.Look(cancel) is not { } look)
+        using var locked = await _serverLock.Acquire(cancel);
+        if (_wanted != ServerRole.Stopped || await _server.QueryStatus(cancel) is not { } status)
         {
             return;
         }
 
-        _scene.Log(look.IsPrimary ? "finds a primary that runs" : "finds a standby that runs");
-        _join.Begin();
-        _care.Begin(null);
-        _wanted = look.IsPrimary ? ServerRole.Primary : ServerRole.Standby;
+        _server.Log(status.IsPrimary ? "finds a primary that runs" : "finds a standby that runs");
+        _join.Reset();
+        _primaryLoop.Reset(null);
+        _wanted = status.IsPrimary ? ServerRole.Primary : ServerRole.Standby;
     }
 
-    private async Task<(bool Done, string Error)> Lower(
+    private async Task<(bool Done, string Error)> StopServer(
         ServerRole role, TimeSpan limit, int? score = null, Action? isTelling = null)
     {
-        var began = _scene.Time.GetTimestamp();
-        using var turn = await _turns.Interrupt();
+        var began = _server.Time.GetTimestamp();
+        using var locked = await _serverLock.Interrupt();
         _wanted = role;
-        using var patience = new CancellationTokenSource(s_tellTimeout, _scene.Time);
+        using var deadline = new CancellationTokenSource(s_publishTimeout, _server.Time);
         var told = Task.WhenAll(
-            Quiet(() => _scene.Facts.Score(score, patience.Token)),
-            Quiet(() => _scene.Facts.SayNoPrimary(patience.Token)));
+            IgnoreTimeout(() => _server.Facts.PublishScore(score, deadline.Token)),
+            IgnoreTimeout(() => _server.Facts.ClearPrimary(deadline.Token)));
         isTelling?.Invoke();
-        var isGone = await _scene.End((limit - _scene.Time.GetElapsedTime(began)) * EndShare);
+        var isGone = await _server.Terminate((limit - _server.Time.GetElapsedTime(began)) * StopShare);
         await told;
         return isGone ? (true, "") : (false, "a process of the server cannot be ended");
     }
 
-    private async Task Round(CancellationToken cancel)
+    private async Task Reconcile(CancellationToken cancel)
     {
-        if (!_scene.Facts.Cluster.IsActive || (_wanted == ServerRole.Primary && _care.IsLettingIn))
+        if (!_server.Facts.Cluster.IsActive || (_wanted == ServerRole.Primary && _primaryLoop.IsJustPromoted))
         {
             return;
         }
@@ -281,29 +283,29 @@ internal sealed class PostgresInstance : IDatabaseInstance
         WatchProcess();
         if (_wanted == ServerRole.Primary)
         {
-            await _promotion.TakeBack(cancel);
+            await _promotion.WithdrawPoll(cancel);
         }
 
-        await AnswerQuestions(cancel);
+        await AnswerPolls(cancel);
         if (_wanted == ServerRole.Standby)
         {
             await _promotion.Prepare(cancel);
-            if (_join.IsAstray && _scene.Process.IsAlive())
+            if (_join.NeedsRepoint && _server.Process.IsAlive())
             {
-                _join.Point();
+                _join.Repoint();
             }
         }
 
-        if (_wanted == ServerRole.Stopped || _scene.Time.GetElapsedTime(_lookedAt) < s_lookInterval / 2)
+        if (_wanted == ServerRole.Stopped || _server.Time.GetElapsedTime(_polledAt) < s_pollInterval / 2)
         {
             return;
         }
 
-        _lookedAt = _scene.Time.GetTimestamp();
-        if (!_scene.Process.Find())
+        _polledAt = _server.Time.GetTimestamp();
+        if (!_server.Process.Find())
         {
             if (_wanted == ServerRole.Standby && _failure.Length == 0
-                && (_scene.Last is null || _join.Trouble.Length > 0))
+                && (_server.LastStatus is null || _join.Error.Length > 0))
             {
                 await _join.Step(cancel);
             }
@@ -311,104 +313,104 @@ internal sealed class PostgresInstance : IDatabaseInstance
             return;
         }
 
-        if (await _scene.Look(cancel) is { } look)
+        if (await _server.QueryStatus(cancel) is { } status)
         {
-            await Keep(look, cancel);
+            await Maintain(status, cancel);
         }
     }
 
     private void WatchProcess()
     {
-        if (_scene.Process.IsAlive() && _scene.Process.Id != _watched)
+        if (_server.Process.IsAlive() && _server.Process.Id != _watched)
         {
-            var id = _watched = _scene.Process.Id;
-            ServerProcess.TellEnd(
+            var id = _watched = _server.Process.Id;
+            ServerProcess.NotifyOnExit(
                 id,
                 () =>
                 {
-                    _scene.Process.KillOrphans();
+                    _server.Process.KillOrphans();
                     _orphaned = id;
                     _ended();
                 },
-                _turns.End);
+                _serverLock.Stopping);
         }
     }
 
-    private async Task Keep(ServerLook look, CancellationToken cancel)
+    private async Task Maintain(PostgresStatus status, CancellationToken cancel)
     {
-        var (facts, self) = (_scene.Facts, _scene.Facts.Cluster.Self);
-        var timeline = _scene.Folder.LatestTimeline();
+        var (facts, self) = (_server.Facts, _server.Facts.Cluster.Self);
+        var timeline = _server.DataDirectory.LatestTimeline();
         if (_wanted == ServerRole.Primary)
         {
             if (facts.Record is { } record && record.Primary != self)
             {
                 // Another node has been promoted in the meantime. Kill this server so that it accepts no more writes.
-                _scene.Log($"{record.Primary} was promoted meanwhile: this server is killed");
-                await _scene.Process.KillAll(_scene.Time, TimeSpan.FromSeconds(5));
+                _server.Log($"{record.Primary} was promoted meanwhile: this server is killed");
+                await _server.Process.KillAll(_server.Time, TimeSpan.FromSeconds(5));
                 return;
             }
 
             var wasWell = _failure.Length == 0;
-            _failure = look.IsPrimary ? "" : "the server is no primary any more";
-            if (wasWell && !look.IsPrimary)
+            _failure = status.IsPrimary ? "" : "the server is no primary any more";
+            if (wasWell && !status.IsPrimary)
             {
                 _ended();
             }
 
-            var note = await _care.Step(look, timeline, cancel);
-            var notes = (string[])[note, _scene.Folder.Space()];
-            await facts.Note(string.Join("; ", notes.Where(note => note.Length > 0)), cancel);
+            var note = await _primaryLoop.Reconcile(status, timeline, cancel);
+            var notes = (string[])[note, _server.DataDirectory.DiskWarning()];
+            await facts.PublishNote(string.Join("; ", notes.Where(note => note.Length > 0)), cancel);
         }
-        else if (look.IsPrimary)
+        else if (status.IsPrimary)
         {
             _failure = "the server accepts writes, and nobody promoted it";
         }
-        else if (await _join.Follow(look, cancel))
+        else if (await _join.Follow(status, cancel))
         {
             return;
         }
         else
         {
-            _promotion.KeepList(look);
+            _promotion.PresetSyncList(status);
         }
 
-        var own = new WalPosition(timeline, look.Lsn);
+        var own = new WalPosition(timeline, status.Lsn);
         var known = ValueMap<string>.Of(facts.Reports(null).Select(report =>
             new KeyValuePair<string, string>(report.Node, report.Position.ToString())));
         var state = _wanted == ServerRole.Primary ? ServerState.Primary : ServerState.Standby;
         if (_failure.Length > 0 || !_promotion.IsSettled)
         {
-            await facts.Score(
+            await facts.PublishScore(
                 _failure.Length > 0 ? null
-                    : PromotionScoreMachine.Of(new ScoreView(self, state, facts.Record, own, known)),
+                    : PromotionScoreRules.Of(new ScoreView(self, state, facts.Record, own, known)),
                 cancel);
         }
 
         if (facts.Record is null && _answered.Add("first"))
         {
-            await facts.Answer("first", new DataReport(self, look.SystemId, own, !look.IsPrimary), cancel);
+            await facts.PublishPosition("first", new DataReport(self, status.SystemId, own, !status.IsPrimary), cancel);
         }
     }
 
-    private async Task AnswerQuestions(CancellationToken cancel)
+    private async Task AnswerPolls(CancellationToken cancel)
     {
-        foreach (var question in _scene.Facts.Questions.Where(question => !_answered.Contains(question)).ToList())
+        foreach (var pollId in _server.Facts.OpenPolls.Where(pollId => !_answered.Contains(pollId)).ToList())
         {
-            _scene.Process.Find();
-            if (await _scene.LetGo(cancel)
-                && await _scene.Report(cancel) is { } own
-                && (await _scene.Facts.Answer(question, own, cancel)).Length == 0)
+            _server.Process.Find();
+            if (await _server.Detach(cancel)
+                && await _server.GetDataReport(cancel) is { } own
+                && (await _server.Facts.PublishPosition(pollId, own, cancel)).Length == 0)
             {
-                _answered.Add(question);
-                if (_wanted == ServerRole.Standby && _scene.Process.IsAlive())
+                _answered.Add(pollId);
+                if (_wanted == ServerRole.Standby && _server.Process.IsAlive())
                 {
-                    _join.Lean(InstanceFacts.AskerOf(question));
+                    _join.FollowCandidate(InstanceFacts.CandidateOf(pollId));
                 }
             }
         }
     }
 
-    private static async Task Quiet(Func<Task> act)
+    private static async Task IgnoreTimeout(Func<Task> act)
     {
         try
         {

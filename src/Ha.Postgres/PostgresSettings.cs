@@ -78,7 +78,7 @@ public sealed record PostgresSettings
 
     /// <summary>The directory of the PostgreSQL binaries; null to search the standard package locations for the data's
     /// version.</summary>
-    public string? Programs { get; init; }
+    public string? BinDirectory { get; init; }
 
     /// <summary>The server's configuration file; null for <c>postgresql.conf</c> in the data directory.</summary>
     public string? ConfigFile { get; init; }
@@ -91,7 +91,7 @@ public sealed record PostgresSettings
     public int Port { get; init; } = 5432;
 
     /// <summary>The directory of the server's Unix socket.</summary>
-    public string SocketFolder { get; init; } = "/var/run/postgresql";
+    public string SocketDirectory { get; init; } = "/var/run/postgresql";
 
     /// <summary>The database user that standbys connect as.</summary>
     public string ReplicationUser { get; init; } = "replicator";
@@ -158,11 +158,11 @@ public sealed record PostgresSettings
         var settings = new PostgresSettings
         {
             Data = data.TrimEnd('/'),
-            Programs = Value("bindir"),
+            BinDirectory = Value("bindir"),
             ConfigFile = Value("config"),
             User = Value("user") ?? "postgres",
             Port = Must("port", "1 to 65535", 5432, Number(1, 65535)),
-            SocketFolder = Value("socket_folder") ?? "/var/run/postgresql",
+            SocketDirectory = Value("socket_folder") ?? "/var/run/postgresql",
             ReplicationUser = Value("replication_user") ?? "replicator",
             ReplicationPassword = Value("replication_password"),
             Rule = new SyncRule(isQuorum ? copies : 0, goesOn),

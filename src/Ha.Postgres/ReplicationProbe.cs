@@ -16,12 +16,12 @@ public abstract record ReplicationAnswer
 
     /// <summary>The server accepts replication connections.</summary>
     /// <param name="SystemId">The server's system identifier.</param>
-    public sealed record Welcome(ulong SystemId) : ReplicationAnswer;
+    public sealed record Accepted(ulong SystemId) : ReplicationAnswer;
 
     /// <summary>The server accepts the connection but cannot stream WAL from the requested position.</summary>
     /// <param name="IsRemoved">True if that WAL has been removed; false if the histories have diverged.</param>
     /// <param name="Text">The server's error message.</param>
-    public sealed record NoLog(bool IsRemoved, string Text) : ReplicationAnswer;
+    public sealed record WalUnavailable(bool IsRemoved, string Text) : ReplicationAnswer;
 
     /// <summary>The server rejects the replication connection.</summary>
     /// <param name="Text">The server's error message.</param>
@@ -29,7 +29,7 @@ public abstract record ReplicationAnswer
     public sealed record Refused(string Text, string Fix) : ReplicationAnswer;
 
     /// <summary>The server does not respond or is not ready.</summary>
-    public sealed record Silent(string Text) : ReplicationAnswer;
+    public sealed record Unreachable(string Text) : ReplicationAnswer;
 
     /// <summary>Classifies a connection error by its SQLSTATE, because the message text depends on the server's
     /// locale.</summary>
@@ -44,7 +44,7 @@ public abstract record ReplicationAnswer
             text, $"there: create role {user} login replication password '...'; and in its pg_hba.conf: "
                 + $"host replication {user} NETWORK scram-sha-256"),
         "42501" => new Refused(text, $"there: alter role {user} replication"),
-        _ => new Silent(text),
+        _ => new Unreachable(text),
     };
 }
 
@@ -56,7 +56,7 @@ public static class ReplicationProbe
     /// <summary>Opens a replication connection and runs IDENTIFY_SYSTEM. Throws only on cancellation.</summary>
     /// <param name="address">The server's host.</param>
     /// <param name="from">A WAL position from which to test streaming, or null to skip that test.</param>
-    public static async Task<ReplicationAnswer> Ask(
+    public static async Task<ReplicationAnswer> Run(
         PostgresSettings settings, string address, WalPosition? from, CancellationToken cancel)
     {
         try
@@ -66,9 +66,9 @@ public static class ReplicationProbe
             await connection.Open(cancel);
             var identity = await connection.IdentifySystem(cancel);
             return !ulong.TryParse(identity.SystemId, out var id)
-                ? new ReplicationAnswer.Silent($"its identity is '{SafeText.Of(identity.SystemId)}'")
+                ? new ReplicationAnswer.Unreachable($"its identity is '{SafeText.Of(identity.SystemId)}'")
                 : (from is { } position ? await LogFrom(connection, position, cancel) : null)
-                    ?? new ReplicationAnswer.Welcome(id);
+                    ?? new ReplicationAnswer.Accepted(id);
         }
         catch (PostgresException e)
         {
@@ -80,10 +80,10 @@ public static class ReplicationProbe
             // This error comes from Npgsql itself: the server asked for a password and none is configured.
             return ReplicationAnswer.OfError(settings.ReplicationUser, "28P01", SafeText.Of(e.Message));
         }
-        catch (Exception e) when (ServerScene.IsExpected(e) || e is OperationCanceledException)
+        catch (Exception e) when (PostgresServer.IsExpected(e) || e is OperationCanceledException)
         {
             cancel.ThrowIfCancellationRequested();
-            return new ReplicationAnswer.Silent(SafeText.Of(e.InnerException?.Message ?? e.Message));
+            return new ReplicationAnswer.Unreachable(SafeText.Of(e.InnerException?.Message ?? e.Message));
         }
     }
 
@@ -104,7 +104,7 @@ public static class ReplicationProbe
             return await command.ExecuteScalarAsync(cancel) is string[] places
                 ? places.ToValueList() : [];
         }
-        catch (Exception e) when (ServerScene.IsExpected(e))
+        catch (Exception e) when (PostgresServer.IsExpected(e))
         {
             return [];
         }
@@ -117,12 +117,12 @@ public static class ReplicationProbe
     {
         const string noSuchFile = "58P01";
         const string otherHistory = "XX000";
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        patience.CancelAfter(TimeSpan.FromSeconds(TimeoutSeconds));
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        deadline.CancelAfter(TimeSpan.FromSeconds(TimeoutSeconds));
         try
         {
             var log = connection.StartReplication(
-                new NpgsqlLogSequenceNumber(position.Lsn), patience.Token, (uint)position.Timeline);
+                new NpgsqlLogSequenceNumber(position.Lsn), deadline.Token, (uint)position.Timeline);
             await foreach (var _ in log)
             {
                 break;
@@ -130,7 +130,7 @@ public static class ReplicationProbe
         }
         catch (PostgresException e) when (e.SqlState is noSuchFile or otherHistory)
         {
-            return new ReplicationAnswer.NoLog(e.SqlState == noSuchFile, SafeText.Of(e.MessageText));
+            return new ReplicationAnswer.WalUnavailable(e.SqlState == noSuchFile, SafeText.Of(e.MessageText));
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {

@@ -8,14 +8,14 @@ namespace Ha.Postgres;
 /// line.</summary>
 public static class ServerConfiguration
 {
-    private const string KeptWords = "ha.connection";
+    private const string SavedParameters = "ha.connection";
 
     // The connection parameters that the agent always sets itself.
-    private static readonly string[] s_ownWords = ["host", "hostaddr", "port", "user", "application_name"];
+    private static readonly string[] s_ownParameters = ["host", "hostaddr", "port", "user", "application_name"];
 
     // The default connection parameters, which the administrator may override. dbname is included because the server
     // requires it for slot synchronization.
-    private static readonly ValueMap<string> s_usualWords = ValueMap<string>.Of(
+    private static readonly ValueMap<string> s_defaultParameters = ValueMap<string>.Of(
     [
         new("dbname", "postgres"), new("connect_timeout", "2"), new("keepalives_idle", "1"), new("keepalives_interval", "1"),
         new("keepalives_count", "3"), new("tcp_user_timeout", "3000"),
@@ -51,15 +51,15 @@ public static class ServerConfiguration
     /// <param name="before">The current contents of <c>postgresql.auto.conf</c>.</param>
     /// <param name="self">The standby's node name.</param>
     /// <param name="address">The server to replicate from; null for none.</param>
-    public static IReadOnlyList<(string Name, string? Value)> Following(
+    public static IReadOnlyList<(string Name, string? Value)> StandbySettings(
         string before, PostgresSettings settings, string self, string? address)
     {
-        var file = settings.ReplicationPassword is null ? null : DataFolder.PasswordFileOf(settings);
-        var added = file is null ? AddedWords(before) : AddedWords(before).Remove("password");
+        var file = settings.ReplicationPassword is null ? null : PostgresDataDirectory.PasswordFileOf(settings);
+        var added = file is null ? AddedParameters(before) : AddedParameters(before).Remove("password");
         return
         [
             ("primary_conninfo", address is null ? "" : ConnectionInfo(settings, self, address, added, file)),
-            (KeptWords, added.IsEmpty ? null : ConnectionWords.Text(added)),
+            (SavedParameters, added.IsEmpty ? null : ConnInfo.Text(added)),
         ];
     }
 
@@ -83,23 +83,23 @@ public static class ServerConfiguration
             own = own.SetItem("passfile", passwordFile);
         }
 
-        return ConnectionWords.Text(own
+        return ConnInfo.Text(own
             .Concat(added.Where(word => !own.ContainsKey(word.Key)))
-            .Concat(s_usualWords.Where(word => !own.ContainsKey(word.Key) && !added.ContainsKey(word.Key))));
+            .Concat(s_defaultParameters.Where(word => !own.ContainsKey(word.Key) && !added.ContainsKey(word.Key))));
     }
 
     /// <summary>Returns the parameters that the administrator added to <c>primary_conninfo</c>.</summary>
-    public static ValueMap<string> AddedWords(string file)
+    public static ValueMap<string> AddedParameters(string file)
     {
-        var words = ConnectionWords.Parse(ValueOf(file, "primary_conninfo"));
+        var words = ConnInfo.Parse(ValueOf(file, "primary_conninfo"));
         if (words.IsEmpty)
         {
-            words = ConnectionWords.Parse(ValueOf(file, KeptWords));
+            words = ConnInfo.Parse(ValueOf(file, SavedParameters));
         }
 
-        return ValueMap<string>.Of(words.Where(word => !s_ownWords.Contains(word.Key)
-            && !(s_usualWords.TryGetValue(word.Key, out var usual) && usual == word.Value)
-            && !word.Value.EndsWith(DataFolder.PasswordFile, StringComparison.Ordinal)));
+        return ValueMap<string>.Of(words.Where(word => !s_ownParameters.Contains(word.Key)
+            && !(s_defaultParameters.TryGetValue(word.Key, out var usual) && usual == word.Value)
+            && !word.Value.EndsWith(PostgresDataDirectory.PasswordFile, StringComparison.Ordinal)));
     }
 
     /// <summary>Returns a libpq password file line with the replication password for any host, or empty if there is no
@@ -132,7 +132,7 @@ public static class ServerConfiguration
         var arguments = new List<string>
         {
             "-D", settings.Data, "-p", settings.Port.ToString(CultureInfo.InvariantCulture),
-            "-c", $"unix_socket_directories={settings.SocketFolder}", "-c", "hot_standby=on",
+            "-c", $"unix_socket_directories={settings.SocketDirectory}", "-c", "hot_standby=on",
             "-c", "wal_retrieve_retry_interval=200ms", "-c", "recovery_target_timeline=latest", "-c", $"cluster_name={node}",
         };
         if (commit is not null)

@@ -54,25 +54,25 @@ public sealed record SyncRule(int Needed, bool GoesOnAlone);
 /// <summary>The primary's view of a connected standby.</summary>
 /// <param name="IsStreaming">True if the standby is streaming and its node is a cluster member.</param>
 /// <param name="Flushed">The LSN up to which the standby has flushed WAL.</param>
-public sealed record StandbySeen(string Node, bool IsStreaming, ulong Flushed);
+public sealed record StandbyView(string Node, bool IsStreaming, ulong Flushed);
 
 /// <summary>The input of <see cref="SyncListMachine"/>.</summary>
 /// <param name="Self">The primary's node name.</param>
 /// <param name="Rule">The configured requirement.</param>
 /// <param name="Record">The committed sync record.</param>
-/// <param name="Obeyed">The list of synchronous standbys that is set in the server.</param>
-/// <param name="ObeyedFrom">The LSN from which all commits were acknowledged under <paramref name="Obeyed"/>; null
+/// <param name="Applied">The list of synchronous standbys that is set in the server.</param>
+/// <param name="AppliedFrom">The LSN from which all commits were acknowledged under <paramref name="Applied"/>; null
 /// while the server may not have reloaded that list yet.</param>
 /// <param name="At">The primary's current LSN.</param>
 /// <param name="Standbys">The connected standbys.</param>
 /// <param name="IsNew">True shortly after the promotion.</param>
 public sealed record SyncView(
-    string Self, SyncRule Rule, SyncRecord Record, SyncList Obeyed, ulong? ObeyedFrom, ulong At,
-    ValueList<StandbySeen> Standbys, bool IsNew = false)
+    string Self, SyncRule Rule, SyncRecord Record, SyncList Applied, ulong? AppliedFrom, ulong At,
+    ValueList<StandbyView> Standbys, bool IsNew = false)
 {
     /// <summary>True if enough listed standbys are streaming for commits to complete.</summary>
-    public bool IsServed => Obeyed.Needed
-        <= Standbys.Count(standby => standby.IsStreaming && Obeyed.Voters.Contains(standby.Node));
+    public bool HasEnoughStandbys => Applied.Needed
+        <= Standbys.Count(standby => standby.IsStreaming && Applied.Voters.Contains(standby.Node));
 }
 
 /// <summary>The next step that <see cref="SyncListMachine"/> asks the primary to take.</summary>
@@ -83,13 +83,13 @@ public abstract record SyncStep
     }
 
     /// <summary>Do nothing. <paramref name="Note"/> is a warning for the administrator, or empty.</summary>
-    public sealed record Rest(string Note) : SyncStep;
+    public sealed record Idle(string Note) : SyncStep;
 
     /// <summary>Commit this sync record to the cluster log.</summary>
     public sealed record Commit(SyncRecord Record) : SyncStep;
 
     /// <summary>Set <c>synchronous_standby_names</c> to this list.</summary>
-    public sealed record Obey(SyncList List) : SyncStep;
+    public sealed record Apply(SyncList List) : SyncStep;
 }
 
 /// <summary>Pure logic that adapts <c>synchronous_standby_names</c> to the connected standbys, without ever
@@ -102,9 +102,9 @@ public static class SyncListMachine
     {
         // Leave the list alone while clients reconnect after a promotion. A change makes every server process reload,
         // and would often be reverted because the old primary returns quickly.
-        if (view is { IsNew: true, IsServed: true })
+        if (view is { IsNew: true, HasEnoughStandbys: true })
         {
-            return new SyncStep.Rest("");
+            return new SyncStep.Idle("");
         }
 
         var wanted = Wanted(view);
@@ -119,22 +119,22 @@ public static class SyncListMachine
             return Write(view, wider, fewer);
         }
 
-        if (view.Obeyed != wanted)
+        if (view.Applied != wanted)
         {
-            return new SyncStep.Obey(wanted);
+            return new SyncStep.Apply(wanted);
         }
 
         // The sync record may state the stronger guarantee only once the listed standbys have all previously
         // acknowledged transactions.
         if (record.Voters != wanted.Voters || record.Needed != wanted.Needed)
         {
-            return view.ObeyedFrom is { } from && HaveAll(view, wanted, from)
+            return view.AppliedFrom is { } from && HaveAll(view, wanted, from)
                 ? Write(view, wanted.Voters, wanted.Needed)
-                : new SyncStep.Rest("waits for standbys to catch up");
+                : new SyncStep.Idle("waits for standbys to catch up");
         }
 
         var connected = view.Standbys.Count(standby => standby.IsStreaming && wanted.Voters.Contains(standby.Node));
-        return new SyncStep.Rest(
+        return new SyncStep.Idle(
             wanted.Needed < view.Rule.Needed
                 ? $"ACKNOWLEDGES WITH {Copies(wanted.Needed)} INSTEAD OF {view.Rule.Needed}: too few standbys are connected"
                 : connected < wanted.Needed
@@ -193,12 +193,12 @@ public static class SyncListMachine
             return new SyncList(present, present.Count);
         }
 
-        var names = SyncRecord.Sorted(view.Obeyed.Voters.Concat(present).Where(node => node != view.Self));
-        return new SyncList(names, Math.Min(view.Rule.Needed, Math.Max(names.Count, view.Obeyed.Needed)));
+        var names = SyncRecord.Sorted(view.Applied.Voters.Concat(present).Where(node => node != view.Self));
+        return new SyncList(names, Math.Min(view.Rule.Needed, Math.Max(names.Count, view.Applied.Needed)));
     }
 
-    private static bool IsCaughtUp(SyncView view, StandbySeen standby) =>
-        standby.Flushed >= (view.ObeyedFrom ?? view.At) || view.Obeyed.Voters.Contains(standby.Node);
+    private static bool IsCaughtUp(SyncView view, StandbyView standby) =>
+        standby.Flushed >= (view.AppliedFrom ?? view.At) || view.Applied.Voters.Contains(standby.Node);
 
     private static bool HaveAll(SyncView view, SyncList wanted, ulong from) => wanted.Voters.All(node =>
         view.Standbys.Any(standby => standby.Node == node && standby.IsStreaming && standby.Flushed >= from));

@@ -16,7 +16,7 @@ internal sealed class RedisAgent(IClusterFacts facts, TimeProvider time, Action<
     public static readonly BuiltInAgent Registration = new()
     {
         Metadata = RedisSettings.Metadata,
-        Make = around => new RedisAgent(around.Facts, around.Time, around.Log) { ServerEnded = around.ServerEnded },
+        Create = around => new RedisAgent(around.Facts, around.Time, around.Log) { ServerEnded = around.ServerEnded },
         CheckFile = RedisFileChecks.Check,
         InspectHost = RedisHostInspection.Of,
         Workload = new("redis", 6379, "0", "default", RedisWorkload.Run, RedisWorkload.Clean, "REDISCLI_AUTH"),
@@ -30,26 +30,26 @@ internal sealed class RedisAgent(IClusterFacts facts, TimeProvider time, Action<
     protected override string UserOf(RedisSettings settings) => settings.User;
 
     /// <inheritdoc/>
-    protected override ServerAccount AccountOf(RedisInstance instance) => instance.Scene.Account;
+    protected override ServerAccount AccountOf(RedisInstance instance) => instance.Server.Account;
 
     /// <inheritdoc/>
-    protected override bool TryTake(RedisInstance instance, RedisSettings settings)
+    protected override bool TryUpdateSettings(RedisInstance instance, RedisSettings settings)
     {
-        if (instance.Scene.Settings.Data != settings.Data)
+        if (instance.Server.Settings.Data != settings.Data)
         {
             return false;
         }
 
-        instance.Scene.Settings = settings;
+        instance.Server.Settings = settings;
         return true;
     }
 
     /// <inheritdoc/>
-    protected override RedisInstance Make(
-        RedisSettings settings, ServerAccount account, InstanceFacts own, TimeProvider clock, Action<string> tell,
+    protected override RedisInstance CreateInstance(
+        RedisSettings settings, ServerAccount account, InstanceFacts own, TimeProvider clock, Action<string> writeLog,
         Action ended) =>
-        new(new RedisScene(settings, account, own, clock, tell), ended);
+        new(new RedisServer(settings, account, own, clock, writeLog), ended);
 
     /// <inheritdoc/>
-    protected override bool IsExpected(Exception failure) => RedisScene.IsExpected(failure);
+    protected override bool IsExpected(Exception failure) => RedisServer.IsExpected(failure);
 }

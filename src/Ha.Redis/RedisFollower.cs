@@ -4,105 +4,105 @@ namespace Ha.Redis;
 
 /// <summary>Makes the local server replicate from the primary that the cluster has promoted, and from no other
 /// server.</summary>
-internal sealed class RedisFollower(RedisScene scene)
+internal sealed class RedisFollower(RedisServer server)
 {
     /// <summary>The node attribute with which a replica asks the primary for permission to connect.</summary>
-    public const string Wish = "joins";
+    public const string JoinRequest = "joins";
 
     // Redis waits a second before it retries a rejected replication connection, which is too long for waiting clients.
     // The agent therefore repeats REPLICAOF itself, with exponential backoff.
-    private static readonly TimeSpan s_firstPatience = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan s_longestPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_firstBackoff = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan s_maxBackoff = TimeSpan.FromSeconds(2);
 
     private long _pointedAt;
-    private TimeSpan _patience = s_firstPatience;
+    private TimeSpan _backoff = s_firstBackoff;
 
     /// <summary>The reason why the server is not replicating; empty if there is no problem.</summary>
-    public string Trouble { get; private set; } = "";
+    public string Error { get; private set; } = "";
 
     /// <summary>True while the server is connecting to the primary, so that the caller should poll again
     /// soon.</summary>
     public bool IsConnecting { get; private set; }
 
     /// <summary>Resets the state, after a start or a demotion.</summary>
-    public void Begin() => Trouble = "is on its way to follow";
+    public void Reset() => Error = "is on its way to follow";
 
     /// <summary>Runs one reconcile pass for a running replica.</summary>
-    public async Task Step(RedisLook look, CancellationToken cancel)
+    public async Task Step(RedisStatus status, CancellationToken cancel)
     {
-        var (facts, cluster) = (scene.Facts, scene.Facts.Cluster);
+        var (facts, cluster) = (server.Facts, server.Facts.Cluster);
         IsConnecting = false;
-        if (look.IsLoading && !look.IsSyncing)
+        if (status.IsLoading && !status.IsSyncing)
         {
-            Trouble = "loads its data";
+            Error = "loads its data";
             return;
         }
 
-        if (scene.IsPromised)
+        if (server.MustStayDetached)
         {
             // Stay detached during a promotion poll. The candidate is about to be promoted, or is fetching newer data
             // from this server.
-            Trouble = "";
+            Error = "";
             return;
         }
 
-        if (look.IsPrimary)
+        if (status.IsPrimary)
         {
-            scene.Log("the server accepts writes, and nobody promoted it: it follows nobody now");
-            await scene.Do(cancel, RedisScene.Closed, RedisScene.Alone);
+            server.Log("the server accepts writes, and nobody promoted it: it follows nobody now");
+            await server.Execute(cancel, RedisServer.BlockWritesCommand, RedisServer.DetachCommand);
             return;
         }
 
         if (facts.Record is not { } record)
         {
-            Trouble = "";
+            Error = "";
             return;
         }
 
         var isVoter = record.Voters.Contains(cluster.Self);
         var isNamed = isVoter || record.Primary == cluster.Self;
-        await facts.Say(Wish, isNamed ? null : look.RunId, cancel);
-        scene.HasForgotten = scene.HasForgotten && isNamed;
+        await facts.Publish(JoinRequest, isNamed ? null : status.RunId, cancel);
+        server.MayHaveLostWrites = server.MayHaveLostWrites && isNamed;
         if (!isVoter || record.Primary == cluster.Self || facts.PrimaryAt(record.Primary) is null)
         {
-            Trouble = scene.IsWhole(look) ? "" : record.Primary == cluster.Self || isVoter
+            Error = server.IsComplete(status) ? "" : record.Primary == cluster.Self || isVoter
                 ? $"its server ended, and lost what it had in memory: waits for a primary (last {record.Primary})"
                 : $"waits for {record.Primary} to let it in";
             return;
         }
 
-        await Follow(look, record, cancel);
+        await Follow(status, record, cancel);
     }
 
-    private async Task Follow(RedisLook look, SyncRecord record, CancellationToken cancel)
+    private async Task Follow(RedisStatus status, SyncRecord record, CancellationToken cancel)
     {
-        var address = scene.Facts.Cluster.AddressOf(record.Primary);
-        var isPointed = look.Source == address && look.SourcePort == scene.Settings.Port;
-        if (isPointed && look.IsLinked)
+        var address = server.Facts.Cluster.AddressOf(record.Primary);
+        var isPointed = status.Source == address && status.SourcePort == server.Settings.Port;
+        if (isPointed && status.IsLinked)
         {
-            scene.Mark = new RedisMark(record.SystemId, record.Reached.Timeline, null, look.RunId);
-            (Trouble, scene.HasForgotten, _patience) = ("", true, s_firstPatience);
+            server.Marker = new RedisMarker(record.SystemId, record.Reached.Timeline, null, status.RunId);
+            (Error, server.MayHaveLostWrites, _backoff) = ("", true, s_firstBackoff);
             return;
         }
 
-        Trouble = look.IsSyncing ? $"takes a copy from {record.Primary}" : $"connects to {record.Primary}";
-        IsConnecting = !look.IsSyncing;
-        if (look.IsSyncing || (isPointed && scene.Time.GetElapsedTime(_pointedAt) < _patience))
+        Error = status.IsSyncing ? $"takes a copy from {record.Primary}" : $"connects to {record.Primary}";
+        IsConnecting = !status.IsSyncing;
+        if (status.IsSyncing || (isPointed && server.Time.GetElapsedTime(_pointedAt) < _backoff))
         {
             return;
         }
 
-        _pointedAt = scene.Time.GetTimestamp();
+        _pointedAt = server.Time.GetTimestamp();
         if (isPointed)
         {
             // REPLICAOF with an unchanged address does nothing, so detach first to force a reconnect.
-            _patience = _patience * 2 < s_longestPatience ? _patience * 2 : s_longestPatience;
-            await scene.Do(cancel, RedisScene.Alone);
+            _backoff = _backoff * 2 < s_maxBackoff ? _backoff * 2 : s_maxBackoff;
+            await server.Execute(cancel, RedisServer.DetachCommand);
         }
 
-        if (await scene.Follow(address, cancel) is { Length: > 0 } error)
+        if (await server.SetPrimary(address, cancel) is { Length: > 0 } error)
         {
-            Trouble = error;
+            Error = error;
         }
     }
 }

@@ -23,7 +23,7 @@ public static class RedisHostInspection
 
     /// <summary>Diagnostic code: <c>appendonly</c> is off, so writes since the last snapshot are lost if all hosts lose
     /// power.</summary>
-    public const string NotKept = "HA2175";
+    public const string NotPersistent = "HA2175";
 
     /// <summary>Diagnostic code: another node's server rejects the configured password.</summary>
     public const string OtherPassword = "HA2176";
@@ -58,15 +58,15 @@ public static class RedisHostInspection
         var path = settings.ConfigFile;
         try
         {
-            findings.AddRange(TimedLook.Try(path, () => File.ReadAllLines(path), out var lines)
-                ? Settings(settings, lines) : [new HostFinding(WrongSetting, $"{path} {TimedLook.NoAnswer}", "")]);
+            findings.AddRange(StatWithTimeout.Try(path, () => File.ReadAllLines(path), out var lines)
+                ? Settings(settings, lines) : [new HostFinding(WrongSetting, $"{path} {StatWithTimeout.NoAnswer}", "")]);
         }
-        catch (Exception e) when (RedisScene.IsExpected(e))
+        catch (Exception e) when (RedisServer.IsExpected(e))
         {
             findings.Add(new HostFinding(WrongSetting, SafeText.Of(e.Message), "set config"));
         }
 
-        var answers = await Task.WhenAll(nodes.Select(node => Ask(settings, node, cancel)));
+        var answers = await Task.WhenAll(nodes.Select(node => CheckLogin(settings, node, cancel)));
         return [.. findings, .. answers.OfType<HostFinding>()];
     }
 
@@ -107,7 +107,7 @@ public static class RedisHostInspection
         if (Value("appendonly", "no") != "yes")
         {
             yield return new HostFinding(
-                NotKept, $"{settings.ConfigFile}: appendonly no: when all hosts lose their power, everything since the last snapshot is gone",
+                NotPersistent, $"{settings.ConfigFile}: appendonly no: when all hosts lose their power, everything since the last snapshot is gone",
                 "on a server with data first: redis-cli config set appendonly yes; then write appendonly yes");
         }
     }
@@ -119,14 +119,14 @@ public static class RedisHostInspection
             new HostFinding(OtherStarter, $"systemd starts {unit} at boot, whatever the cluster wants", $"systemctl disable --now {unit}"));
     }
 
-    private static async Task<HostFinding?> Ask(
+    private static async Task<HostFinding?> CheckLogin(
         RedisSettings settings, (string Node, string Address) node, CancellationToken cancel)
     {
         try
         {
             using var session = await RedisSession.Open(
-                node.Address, settings.Port, settings.Password, RedisScene.Quick, TimeProvider.System, cancel);
-            return await session.Ask(RedisScene.Quick, cancel, "ping") is RespReply.Refusal refusal
+                node.Address, settings.Port, settings.Password, RedisServer.QuickTimeout, TimeProvider.System, cancel);
+            return await session.Send(RedisServer.QuickTimeout, cancel, "ping") is RespReply.Error refusal
                 ? new HostFinding(OtherPassword, $"the server of {node.Node} does not let us in: {SafeText.Of(refusal.Reason)}", "give all the same password")
                 : null;
         }
@@ -136,7 +136,7 @@ public static class RedisHostInspection
                 OtherPassword,
                 string.Create(CultureInfo.InvariantCulture, $"{node.Node}, port {settings.Port}: {e.Message}"), "give all the same password");
         }
-        catch (Exception e) when (RedisScene.IsExpected(e))
+        catch (Exception e) when (RedisServer.IsExpected(e))
         {
             // An unreachable server is not a finding, because most servers run only after the cluster has started them.
             return null;

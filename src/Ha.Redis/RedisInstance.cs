@@ -11,110 +11,110 @@ internal sealed class RedisInstance : IDatabaseInstance
 {
     // Promotion scores for servers that lost their in-memory data in a restart. Both are lower than the score of any
     // server that kept running.
-    private const int FromDisk = 50;
-    private const int Accepted = 10;
+    private const int FromDiskScore = 50;
+    private const int AcceptedLossScore = 10;
 
-    private static readonly TimeSpan s_lookInterval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan s_connectInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan s_readyInterval = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan s_appearTimeout = TimeSpan.FromSeconds(3);
 
-    private readonly RedisScene _scene;
+    private readonly RedisServer _server;
     private readonly RedisFollower _follower;
-    private readonly RedisCare _care;
+    private readonly RedisPrimaryLoop _primaryLoop;
     private readonly RedisPromotion _promotion;
     private readonly RedisDemotion _demotion;
-    private readonly ServerTurns _turns = new();
+    private readonly ServerLock _serverLock = new();
     private readonly HashSet<string> _answered = new(StringComparer.Ordinal);
     private readonly Action _ended;
     private volatile ServerRole _wanted = ServerRole.Stopped;
-    private long _lookedAt;
+    private long _polledAt;
     private int _watched;
     private bool _isUnreadable;
 
     /// <summary>Creates the instance and starts its reconcile loop.</summary>
     /// <param name="ended">Called when the server process exits, so that a monitor runs immediately.</param>
-    public RedisInstance(RedisScene scene, Action ended)
+    public RedisInstance(RedisServer server, Action ended)
     {
-        (_scene, _ended) = (scene, ended);
-        (_follower, _care) = (new RedisFollower(scene), new RedisCare(scene));
-        (_promotion, _demotion) = (new RedisPromotion(scene), new RedisDemotion(scene));
-        _ = Task.Run(() => _turns.Watch(
-            scene.Facts.Cluster, scene.Time, Round,
-            () => _wanted == ServerRole.Standby && _follower.IsConnecting ? s_connectInterval : s_lookInterval,
-            RedisScene.IsExpected, scene.Log));
+        (_server, _ended) = (server, ended);
+        (_follower, _primaryLoop) = (new RedisFollower(server), new RedisPrimaryLoop(server));
+        (_promotion, _demotion) = (new RedisPromotion(server), new RedisDemotion(server));
+        _ = Task.Run(() => _serverLock.RunLoop(
+            server.Facts.Cluster, server.Time, Reconcile,
+            () => _wanted == ServerRole.Standby && _follower.IsConnecting ? s_connectInterval : s_pollInterval,
+            RedisServer.IsExpected, server.Log));
     }
 
-    public RedisScene Scene => _scene;
+    public RedisServer Server => _server;
 
     /// <inheritdoc/>
-    public Task<string> Missing(CancellationToken cancel) => Task.FromResult(_scene.Missing());
+    public Task<string> CheckInstalled(CancellationToken cancel) => Task.FromResult(_server.CheckInstalled());
 
     /// <summary>Starts the server as a replica. It connects to a primary only after the cluster has promoted
     /// one.</summary>
     public async Task<(int Code, string Reason)> Start(TimeSpan limit, CancellationToken cancel)
     {
-        if (_scene.Missing() is { Length: > 0 } missing)
+        if (_server.CheckInstalled() is { Length: > 0 } missing)
         {
             return (NotInstalled, missing);
         }
 
-        using var turn = await _turns.Take(cancel);
-        if (!_scene.Process.Find() && await Begin(limit, cancel) is { Length: > 0 } error)
+        using var locked = await _serverLock.Acquire(cancel);
+        if (!_server.Process.Find() && await Launch(limit, cancel) is { Length: > 0 } error)
         {
             return (Failed, error);
         }
 
-        _follower.Begin();
+        _follower.Reset();
         _wanted = ServerRole.Standby;
-        await Round(cancel);
+        await Reconcile(cancel);
         return (Ok, "");
     }
 
     // Launches the server and waits until it responds. If it cannot load its data, for example after a full disk, and
     // was not the last primary, it is restarted empty, because it will do a full resync anyway.
-    private async Task<string> Begin(TimeSpan limit, CancellationToken cancel)
+    private async Task<string> Launch(TimeSpan limit, CancellationToken cancel)
     {
-        var (began, facts) = (_scene.Time.GetTimestamp(), _scene.Facts);
+        var (began, facts) = (_server.Time.GetTimestamp(), _server.Facts);
         var mayBeEmpty = facts.Record is { } record && record.Primary != facts.Cluster.Self;
         for (var isFirst = !_isUnreadable; ; isFirst = false)
         {
             if (!isFirst && mayBeEmpty)
             {
-                _scene.PutAside();
+                _server.QuarantineData();
             }
 
             _isUnreadable = false;
-            _scene.Forget();
-            if (await _scene.Start(cancel) is { Length: > 0 } error)
+            _server.ClearStatus();
+            if (await _server.Start(cancel) is { Length: > 0 } error)
             {
                 return error;
             }
 
-            var startedAt = _scene.Time.GetTimestamp();
-            while (await _scene.Look(cancel) is null)
+            var startedAt = _server.Time.GetTimestamp();
+            while (await _server.QueryStatus(cancel) is null)
             {
-                if (_scene.Time.GetElapsedTime(began) > limit / 2)
+                if (_server.Time.GetElapsedTime(began) > limit / 2)
                 {
-                    return _scene.Refusal;
+                    return _server.LastError;
                 }
 
-                if (_scene.Time.GetElapsedTime(startedAt) > s_appearTimeout && !_scene.Process.Find())
+                if (_server.Time.GetElapsedTime(startedAt) > s_appearTimeout && !_server.Process.Find())
                 {
                     break;
                 }
 
-                await Task.Delay(s_readyInterval, _scene.Time, cancel);
+                await Task.Delay(s_readyInterval, _server.Time, cancel);
             }
 
-            if (_scene.Last is not null)
+            if (_server.LastStatus is not null)
             {
                 return "";
             }
 
             if (!isFirst || !mayBeEmpty)
             {
-                return $"the server ended as it started: the log that {_scene.Settings.ConfigFile} names says why";
+                return $"the server ended as it started: the log that {_server.Settings.ConfigFile} names says why";
             }
         }
     }
@@ -122,7 +122,7 @@ internal sealed class RedisInstance : IDatabaseInstance
     /// <summary>Stops the server.</summary>
     public async Task<(int Code, string Reason)> Stop(TimeSpan limit)
     {
-        using var turn = await _turns.Interrupt();
+        using var locked = await _serverLock.Interrupt();
         _wanted = ServerRole.Stopped;
         return await _demotion.Stop(limit) ? (Ok, "")
             : (Failed, "a process of the server cannot be ended");
@@ -131,13 +131,13 @@ internal sealed class RedisInstance : IDatabaseInstance
     /// <summary>Demotes the primary to a replica, after its replicas have caught up.</summary>
     public async Task<(int Code, string Reason)> Demote(TimeSpan limit)
     {
-        if (_wanted != ServerRole.Primary && _scene.Last is not { IsPrimary: true } && _scene.Process.Find())
+        if (_wanted != ServerRole.Primary && _server.LastStatus is not { IsPrimary: true } && _server.Process.Find())
         {
             return (Ok, "");
         }
 
-        using var turn = await _turns.Interrupt();
-        _follower.Begin();
+        using var locked = await _serverLock.Interrupt();
+        _follower.Reset();
         _wanted = ServerRole.Standby;
         return await _demotion.Demote(limit) ? (Ok, "")
             : (Failed, "a process of the server cannot be ended");
@@ -146,26 +146,26 @@ internal sealed class RedisInstance : IDatabaseInstance
     /// <summary>Promotes the server to primary.</summary>
     public async Task<(int Code, string Reason)> Promote(TimeSpan limit, CancellationToken cancel)
     {
-        using var turn = await _turns.Take(cancel);
-        if (_scene.Last is { IsPrimary: true } && _wanted == ServerRole.Primary && _scene.Process.IsAlive())
+        using var locked = await _serverLock.Acquire(cancel);
+        if (_server.LastStatus is { IsPrimary: true } && _wanted == ServerRole.Primary && _server.Process.IsAlive())
         {
             return (Ok, "");
         }
 
-        if (!_scene.Process.Find())
+        if (!_server.Process.Find())
         {
             return (Failed, "the server does not run");
         }
 
         if (await _promotion.Run(cancel) is { Length: > 0 } error)
         {
-            _scene.Log($"is not promoted: {error}");
+            _server.Log($"is not promoted: {error}");
             return (Failed, error);
         }
 
         _wanted = ServerRole.Primary;
-        _care.Begin(isPromoted: true);
-        await _scene.Look(cancel);
+        _primaryLoop.Reset(isPromoted: true);
+        await _server.QueryStatus(cancel);
         WatchProcess();
         return (Ok, "");
     }
@@ -174,7 +174,7 @@ internal sealed class RedisInstance : IDatabaseInstance
     /// loop. This normally takes microseconds.</summary>
     public async Task<(int Code, string Reason)> Monitor(CancellationToken cancel)
     {
-        if (_scene.Process.IsAlive() || _scene.Process.Find())
+        if (_server.Process.IsAlive() || _server.Process.Find())
         {
             if (_wanted == ServerRole.Stopped)
             {
@@ -182,61 +182,61 @@ internal sealed class RedisInstance : IDatabaseInstance
             }
 
             var isPrimary = _wanted == ServerRole.Primary;
-            return _scene.Last is not null && _scene.Silence > _scene.Settings.SilenceTimeout
-                    ? (isPrimary ? FailedPromoted : Failed, $"{_scene.Refusal} (for {_scene.Silence.TotalSeconds:0.0} s)")
-                : isPrimary && _scene.Last is { IsPrimary: false }
+            return _server.LastStatus is not null && _server.SinceLastReply > _server.Settings.SilenceTimeout
+                    ? (isPrimary ? FailedPromoted : Failed, $"{_server.LastError} (for {_server.SinceLastReply.TotalSeconds:0.0} s)")
+                : isPrimary && _server.LastStatus is { IsPrimary: false }
                     ? (FailedPromoted, "somebody made a replica of the primary (REPLICAOF)")
                 : isPrimary ? (RunningPromoted, "")
-                : _follower.Trouble.Length > 0 ? (Degraded, _follower.Trouble) : (Ok, "");
+                : _follower.Error.Length > 0 ? (Degraded, _follower.Error) : (Ok, "");
         }
 
         if (_wanted == ServerRole.Primary)
         {
             // Lower the promotion score before the scheduler runs, so that a replica is promoted.
-            _scene.Log("the server's process is gone");
-            using var turn = await _turns.Interrupt();
-            await _demotion.TellNoPrimary(HasHeirs ? PromotionScoreMachine.Unfit : null);
+            _server.Log("the server's process is gone");
+            using var locked = await _serverLock.Interrupt();
+            await _demotion.PublishDemotion(HasSuccessors ? PromotionScoreRules.Unfit : null);
         }
 
         (_wanted, var was) = (ServerRole.Stopped, _wanted);
-        _isUnreadable = _isUnreadable || _scene.Last is { IsLoading: true, IsSyncing: false };
-        _scene.Forget();
+        _isUnreadable = _isUnreadable || _server.LastStatus is { IsLoading: true, IsSyncing: false };
+        _server.ClearStatus();
         return (NotRunning, was == ServerRole.Stopped ? "" : "the server ended");
     }
 
     /// <inheritdoc/>
     public void Dispose()
     {
-        _turns.Dispose();
-        _scene.Dispose();
+        _serverLock.Dispose();
+        _server.Dispose();
     }
 
     // True if enough of the replicas that may have acknowledged writes (the voters) are available for one of them to be
     // promoted safely.
-    private bool HasHeirs => _scene.Facts is { Record: { } record } facts && record.Primary == facts.Cluster.Self
+    private bool HasSuccessors => _server.Facts is { Record: { } record } facts && record.Primary == facts.Cluster.Self
         && facts.Cluster.Members.Count(node =>
             node != record.Primary && record.Voters.Contains(node) && facts.ScoreOf(node) > 0) is var heirs
         && heirs > 0 && heirs + record.Needed > record.Voters.Count;
 
     private async Task Adopt(CancellationToken cancel)
     {
-        using var turn = await _turns.Take(cancel);
-        if (_wanted != ServerRole.Stopped || await _scene.Look(cancel) is not { } look)
+        using var locked = await _serverLock.Acquire(cancel);
+        if (_wanted != ServerRole.Stopped || await _server.QueryStatus(cancel) is not { } status)
         {
             return;
         }
 
-        var facts = _scene.Facts;
-        var isPrimary = look.IsPrimary && facts.Record?.Primary == facts.Cluster.Self && _scene.IsWhole(look);
-        _scene.Log(isPrimary ? "finds a primary that runs" : "finds a server that runs");
-        _follower.Begin();
-        _care.Begin(isPromoted: false);
+        var facts = _server.Facts;
+        var isPrimary = status.IsPrimary && facts.Record?.Primary == facts.Cluster.Self && _server.IsComplete(status);
+        _server.Log(isPrimary ? "finds a primary that runs" : "finds a server that runs");
+        _follower.Reset();
+        _primaryLoop.Reset(isPromoted: false);
         _wanted = isPrimary ? ServerRole.Primary : ServerRole.Standby;
     }
 
-    private async Task Round(CancellationToken cancel)
+    private async Task Reconcile(CancellationToken cancel)
     {
-        if (!_scene.Facts.Cluster.IsActive)
+        if (!_server.Facts.Cluster.IsActive)
         {
             return;
         }
@@ -244,10 +244,10 @@ internal sealed class RedisInstance : IDatabaseInstance
         WatchProcess();
         if (_wanted == ServerRole.Primary)
         {
-            await _promotion.TakeBack(cancel);
+            await _promotion.WithdrawPoll(cancel);
         }
 
-        await AnswerQuestions(cancel);
+        await AnswerPolls(cancel);
         if (_wanted == ServerRole.Standby)
         {
             await _promotion.Prepare(cancel);
@@ -258,99 +258,99 @@ internal sealed class RedisInstance : IDatabaseInstance
             return;
         }
 
-        _lookedAt = _scene.Time.GetTimestamp();
-        if (!_scene.Process.Find())
+        _polledAt = _server.Time.GetTimestamp();
+        if (!_server.Process.Find())
         {
-            await _scene.Facts.Say(RedisFollower.Wish, null, cancel);
+            await _server.Facts.Publish(RedisFollower.JoinRequest, null, cancel);
         }
-        else if (await _scene.Look(cancel) is { } look)
+        else if (await _server.QueryStatus(cancel) is { } status)
         {
-            await Keep(look, cancel);
+            await Maintain(status, cancel);
         }
     }
 
     // Skip the rate limit while a replica is not connected to the current primary, because client writes wait for the
     // first replica.
-    private bool IsDue => _scene.Time.GetElapsedTime(_lookedAt) >= s_lookInterval / 2
-        || (_wanted == ServerRole.Standby && _follower.Trouble.Length > 0)
-        || (_wanted == ServerRole.Standby && _scene.Facts.Record is { } record && _scene.Last is { } last
-            && last.Source != _scene.Facts.Cluster.AddressOf(record.Primary));
+    private bool IsDue => _server.Time.GetElapsedTime(_polledAt) >= s_pollInterval / 2
+        || (_wanted == ServerRole.Standby && _follower.Error.Length > 0)
+        || (_wanted == ServerRole.Standby && _server.Facts.Record is { } record && _server.LastStatus is { } last
+            && last.Source != _server.Facts.Cluster.AddressOf(record.Primary));
 
     private void WatchProcess()
     {
-        if (_scene.Process.IsAlive() && _scene.Process.Id != _watched)
+        if (_server.Process.IsAlive() && _server.Process.Id != _watched)
         {
-            _watched = _scene.Process.Id;
-            ServerProcess.TellEnd(_watched, _ended, _turns.End);
+            _watched = _server.Process.Id;
+            ServerProcess.NotifyOnExit(_watched, _ended, _serverLock.Stopping);
         }
     }
 
-    private async Task Keep(RedisLook look, CancellationToken cancel)
+    private async Task Maintain(RedisStatus status, CancellationToken cancel)
     {
-        var (facts, self) = (_scene.Facts, _scene.Facts.Cluster.Self);
+        var (facts, self) = (_server.Facts, _server.Facts.Cluster.Self);
         if (_wanted == ServerRole.Primary)
         {
             if (facts.Record is { } record && record.Primary != self)
             {
                 // Another node has been promoted in the meantime. Kill this server so that it accepts no more writes.
-                _scene.Log($"{record.Primary} was promoted meanwhile: this server is killed");
-                await _scene.End(isClean: false, RedisScene.Quick);
+                _server.Log($"{record.Primary} was promoted meanwhile: this server is killed");
+                await _server.Terminate(isClean: false, RedisServer.QuickTimeout);
                 return;
             }
 
-            var notes = (string[])[await _care.Step(look, cancel), _scene.Space()];
-            await facts.Note(string.Join("; ", notes.Where(note => note.Length > 0)), cancel);
+            var notes = (string[])[await _primaryLoop.Reconcile(status, cancel), _server.DiskWarning()];
+            await facts.PublishNote(string.Join("; ", notes.Where(note => note.Length > 0)), cancel);
         }
         else
         {
-            await _follower.Step(look, cancel);
-            await facts.Note(_scene.Space(), cancel);
+            await _follower.Step(status, cancel);
+            await facts.PublishNote(_server.DiskWarning(), cancel);
         }
 
         if (!_promotion.IsSettled)
         {
-            await facts.Score(ScoreOf(look), cancel);
+            await facts.PublishScore(ScoreOf(status), cancel);
         }
 
-        if (facts.Record is null && !_answered.Contains("first") && await _scene.Report(cancel) is { } own)
+        if (facts.Record is null && !_answered.Contains("first") && await _server.GetDataReport(cancel) is { } own)
         {
             _answered.Add("first");
-            await facts.Answer("first", own, cancel);
+            await facts.PublishPosition("first", own, cancel);
         }
     }
 
-    private int? ScoreOf(RedisLook look)
+    private int? ScoreOf(RedisStatus status)
     {
-        var (facts, record) = (_scene.Facts, _scene.Facts.Record);
-        if (look.IsLoading)
+        var (facts, record) = (_server.Facts, _server.Facts.Record);
+        if (status.IsLoading)
         {
             return null;
         }
 
-        if (record is not null && !_scene.IsWhole(look))
+        if (record is not null && !_server.IsComplete(status))
         {
-            return facts.AcceptedLoss == record.Serial ? Accepted
+            return facts.AcceptedLoss == record.Serial ? AcceptedLossScore
                 : record.Primary != facts.Cluster.Self ? null
-                : HasHeirs ? PromotionScoreMachine.Unfit : FromDisk;
+                : HasSuccessors ? PromotionScoreRules.Unfit : FromDiskScore;
         }
 
         var known = ValueMap<string>.Of(facts.Reports(null).Select(report =>
             new KeyValuePair<string, string>(report.Node, report.Position.ToString())));
-        var own = record is null ? new WalPosition(0, look.HasKeys ? 1UL : 0) : _scene.Mark!.At(look.Offset);
+        var own = record is null ? new WalPosition(0, status.HasKeys ? 1UL : 0) : _server.Marker!.At(status.Offset);
         var state = _wanted == ServerRole.Primary ? ServerState.Primary : ServerState.Standby;
-        return PromotionScoreMachine.Of(new ScoreView(facts.Cluster.Self, state, record, own, known));
+        return PromotionScoreRules.Of(new ScoreView(facts.Cluster.Self, state, record, own, known));
     }
 
-    private async Task AnswerQuestions(CancellationToken cancel)
+    private async Task AnswerPolls(CancellationToken cancel)
     {
-        foreach (var question in _scene.Facts.Questions.Where(question => !_answered.Contains(question)).ToList())
+        foreach (var pollId in _server.Facts.OpenPolls.Where(pollId => !_answered.Contains(pollId)).ToList())
         {
-            _scene.Process.Find();
-            if (await _scene.LetGo(cancel)
-                && await _scene.Report(cancel) is { } own
-                && (await _scene.Facts.Answer(question, own, cancel)).Length == 0)
+            _server.Process.Find();
+            if (await _server.Detach(cancel)
+                && await _server.GetDataReport(cancel) is { } own
+                && (await _server.Facts.PublishPosition(pollId, own, cancel)).Length == 0)
             {
-                _answered.Add(question);
+                _answered.Add(pollId);
             }
         }
     }

@@ -11,91 +11,92 @@ internal sealed class RedisPromotion : ICandidate
     private static readonly TimeSpan s_fetchTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(1);
 
-    private readonly RedisScene _scene;
-    private readonly PromotionTalk _talk;
-    private readonly TakeoverParts _parts;
+    private readonly RedisServer _server;
+    private readonly PromotionPoll _poll;
+    private readonly FailoverTimings _timings;
 
-    public RedisPromotion(RedisScene scene)
+    public RedisPromotion(RedisServer server)
     {
-        _scene = scene;
-        _talk = new PromotionTalk(this);
-        _parts = new TakeoverParts(scene.Facts, scene.Time, scene.Log, Completed);
+        _server = server;
+        _poll = new PromotionPoll(this);
+        _timings = new FailoverTimings(server.Facts, server.Time, server.Log, CountCommits);
     }
 
-    /// <inheritdoc cref="PromotionTalk.IsSettled"/>
-    public bool IsSettled => _talk.IsSettled;
+    /// <inheritdoc cref="PromotionPoll.HasOpenPoll"/>
+    public bool IsSettled => _poll.HasOpenPoll;
 
-    InstanceFacts ICandidate.Facts => _scene.Facts;
+    InstanceFacts ICandidate.Facts => _server.Facts;
 
-    TimeProvider ICandidate.Time => _scene.Time;
+    TimeProvider ICandidate.Time => _server.Time;
 
-    Action<string> ICandidate.Log => _scene.Log;
+    Action<string> ICandidate.Log => _server.Log;
 
-    bool ICandidate.IsPromised => _scene.IsPromised;
+    bool ICandidate.MustStayDetached => _server.MustStayDetached;
 
     ulong? ICandidate.MaxLoss => null;
 
-    bool ICandidate.IsThere => _scene.Process.Find();
+    bool ICandidate.IsRunning => _server.Process.Find();
 
-    string ICandidate.Refusal => _scene.Refusal;
+    string ICandidate.LastError => _server.LastError;
 
-    Task<bool> ICandidate.LetGo(CancellationToken cancel) => _scene.LetGo(cancel);
+    Task<bool> ICandidate.Detach(CancellationToken cancel) => _server.Detach(cancel);
 
-    Task<DataReport?> ICandidate.Report(CancellationToken cancel) => _scene.Report(cancel);
+    Task<DataReport?> ICandidate.GetDataReport(CancellationToken cancel) => _server.GetDataReport(cancel);
 
     PromotionAnswer ICandidate.May(PromotionView view)
     {
-        var cluster = _scene.Facts.Cluster;
+        var cluster = _server.Facts.Cluster;
         return RedisPromotionChecks.May(
-            view, [.. cluster.Nodes.Where(cluster.IsOff)], isKept: _scene.Last is { IsAppending: true });
+            view, [.. cluster.Nodes.Where(cluster.IsOff)], isKept: _server.LastStatus is { IsAofEnabled: true });
     }
 
-    /// <inheritdoc cref="PromotionTalk.Prepare"/>
-    public Task Prepare(CancellationToken cancel) => _talk.Prepare(cancel);
+    /// <inheritdoc cref="PromotionPoll.Prepare"/>
+    public Task Prepare(CancellationToken cancel) => _poll.Prepare(cancel);
 
     /// <summary>Withdraws this node's promotion poll. This is deferred until after the promotion so that it does not
     /// delay clients.</summary>
-    public Task<string> TakeBack(CancellationToken cancel) => _scene.Facts.Ask(null, cancel);
+    public Task<string> WithdrawPoll(CancellationToken cancel) => _server.Facts.SetPoll(null, cancel);
 
     /// <summary>Promotes the server.</summary>
     /// <returns>An error message, or empty on success.</returns>
     public async Task<string> Run(CancellationToken cancel)
     {
-        var facts = _scene.Facts;
-        _parts.Begin();
-        var (allowed, error) = await _talk.Allowed(cancel);
-        if (allowed is null || await _scene.Look(cancel) is not { } look)
+        var facts = _server.Facts;
+        _timings.Begin();
+        var (allowed, error) = await _poll.WaitUntilAllowed(cancel);
+        if (allowed is null || await _server.QueryStatus(cancel) is not { } status)
         {
-            return allowed is null ? error : _scene.Refusal;
+            return allowed is null ? error : _server.LastError;
         }
 
-        _parts.Chosen();
+        _timings.Chosen();
         var (self, seen) = (facts.Cluster.Self, facts.Record);
-        var identity = seen?.SystemId ?? RedisScene.IdentityOf(look);
-        var record = RedisVoterMachine.AtPromotion(self, seen, identity, look.Offset);
-        var committing = facts.Write(seen, record, cancel);
-        error = await _scene.Do(
-            cancel, [_scene.Guard, .. record.Voters.Where(node => node != self).Select(_scene.LetIn)]);
+        var identity = seen?.SystemId ?? RedisServer.IdentityOf(status);
+        var record = RedisVoterMachine.AtPromotion(self, seen, identity, status.Offset);
+        var committing = facts.CommitRecord(seen, record, cancel);
+        error = await _server.Execute(
+            cancel,
+            [_server.MinReplicasCommand, .. record.Voters.Where(node => node != self).Select(_server.AllowReplica)]);
         var refused = await committing;
         if (error.Length > 0 || refused.Length > 0)
         {
-            await _scene.Do(cancel, RedisScene.Closed);
+            await _server.Execute(cancel, RedisServer.BlockWritesCommand);
             return refused.Length > 0 ? $"the promotion could not be committed: {refused}" : error;
         }
 
         // Publish the primary's score before the promotion is reported. Otherwise the scheduler would move the role to
         // a replica with a higher score.
-        _parts.Committed();
-        var scoring = facts.Score(PromotionScoreMachine.Primary, cancel);
-        _scene.Mark = new RedisMark(record.SystemId, record.Reached.Timeline, null, look.RunId);
-        error = await _scene.Do(cancel, ["replicaof", "no", "one"]);
+        _timings.Committed();
+        var scoring = facts.PublishScore(PromotionScoreRules.Primary, cancel);
+        _server.Marker = new RedisMarker(record.SystemId, record.Reached.Timeline, null, status.RunId);
+        error = await _server.Execute(cancel, ["replicaof", "no", "one"]);
         if (error.Length == 0)
         {
             // Publish the new primary immediately. Replicas connect only after they see this, and client writes wait
             // for the first replica.
-            await facts.SayPrimary(record.Reached.Lsn, isReady: true, cancel);
-            _parts.Promoted();
-            _talk.Succeeded();
+            await facts.PublishPrimary(record.Reached.Lsn, isReady: true, cancel);
+            _timings.Promoted();
+            _poll.Succeeded();
         }
 
         await scoring;
@@ -107,27 +108,27 @@ internal sealed class RedisPromotion : ICandidate
     // stay detached during the poll.
     async Task<string> ICandidate.Fetch(PromotionAnswer.After after, CancellationToken cancel)
     {
-        var (settings, cluster) = (_scene.Settings, _scene.Facts.Cluster);
+        var (settings, cluster) = (_server.Settings, _server.Facts.Cluster);
         var address = cluster.AddressOf(after.Node);
         try
         {
             using var other = await RedisSession.Open(
-                address, settings.Port, settings.Password, RedisScene.Quick, _scene.Time, cancel);
-            var replies = await other.AskAll(
-                RedisScene.Quick, cancel, RedisScene.Closed, _scene.LetIn(cluster.Self), ["replicaof", "no", "one"]);
-            if (replies.OfType<RespReply.Refusal>().FirstOrDefault() is { } refusal)
+                address, settings.Port, settings.Password, RedisServer.QuickTimeout, _server.Time, cancel);
+            var replies = await other.SendAll(
+                RedisServer.QuickTimeout, cancel, RedisServer.BlockWritesCommand, _server.AllowReplica(cluster.Self), ["replicaof", "no", "one"]);
+            if (replies.OfType<RespReply.Error>().FirstOrDefault() is { } refusal)
             {
                 return SafeText.Of($"{after.Node} does not give what it has more: {refusal.Reason}");
             }
 
-            var end = await other.Ask(RedisScene.Quick, cancel, "info") is RespReply.Text info
-                ? RedisLook.Parse(info.Value)?.Offset ?? 0 : 0;
-            var error = await Take(after, address, end, cancel);
-            await _scene.Do(cancel, RedisScene.Alone);
-            await other.AskAll(RedisScene.Quick, cancel, RedisScene.Alone);
+            var end = await other.Send(RedisServer.QuickTimeout, cancel, "info") is RespReply.Text info
+                ? RedisStatus.Parse(info.Value)?.Offset ?? 0 : 0;
+            var error = await CatchUp(after, address, end, cancel);
+            await _server.Execute(cancel, RedisServer.DetachCommand);
+            await other.SendAll(RedisServer.QuickTimeout, cancel, RedisServer.DetachCommand);
             return error;
         }
-        catch (Exception e) when (RedisScene.IsExpected(e))
+        catch (Exception e) when (RedisServer.IsExpected(e))
         {
             return SafeText.Of($"{after.Node} has more ({after.Position}), and does not give it: {e.Message}");
         }
@@ -135,37 +136,38 @@ internal sealed class RedisPromotion : ICandidate
 
     // Catches up to the offset that the other server currently reports, rather than the offset in its poll answer,
     // because a restarted server counts its offset from the start again.
-    private async Task<string> Take(
+    private async Task<string> CatchUp(
         PromotionAnswer.After after, string address, ulong end, CancellationToken cancel)
     {
-        var error = await _scene.Follow(address, cancel);
-        var began = _scene.Time.GetTimestamp();
+        var error = await _server.SetPrimary(address, cancel);
+        var began = _server.Time.GetTimestamp();
         while (error.Length == 0)
         {
-            if (await _scene.Look(cancel) is { IsLinked: true } look
-                && look.Offset >= end && _scene.Facts.Record is { } record)
+            if (await _server.QueryStatus(cancel) is { IsLinked: true } status
+                && status.Offset >= end && _server.Facts.Record is { } record)
             {
                 var (era, offset) = after.Position;
-                _scene.Mark = new RedisMark(record.SystemId, era, look.Offset >= offset ? null : offset, look.RunId);
+                _server.Marker = new RedisMarker(
+                    record.SystemId, era, status.Offset >= offset ? null : offset, status.RunId);
                 return "";
             }
 
-            if (_scene.Time.GetElapsedTime(began) > s_fetchTimeout)
+            if (_server.Time.GetElapsedTime(began) > s_fetchTimeout)
             {
                 return $"{after.Node} has more ({after.Position}), and did not give it in {s_fetchTimeout.TotalSeconds:0} s";
             }
 
-            await Task.Delay(s_pollInterval, _scene.Time, cancel);
+            await Task.Delay(s_pollInterval, _server.Time, cancel);
         }
 
         return error;
     }
 
-    private async Task<long?> Completed()
+    private async Task<long?> CountCommits()
     {
         try
         {
-            return (long?)(await _scene.Look(CancellationToken.None))?.Offset;
+            return (long?)(await _server.QueryStatus(CancellationToken.None))?.Offset;
         }
         catch (OperationCanceledException)
         {

@@ -101,7 +101,7 @@ public static class RedisPromotionChecks
     }
 
     private static string Accept(PromotionView view, SyncRecord record) =>
-        $"accept that loss: crm_attribute -n {view.AcceptanceName} -v {record.Serial}";
+        $"accept that loss: crm_attribute -n {view.AcceptLossOption} -v {record.Serial}";
 
     private static string Names(IEnumerable<string> nodes) =>
         string.Join(", ", nodes.Order(StringComparer.Ordinal)) is { Length: > 0 } names ? names : "nobody";

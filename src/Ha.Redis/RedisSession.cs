@@ -10,7 +10,7 @@ internal sealed class RedisSession : IDisposable
     private const int FirstBytes = 1 << 14;
 
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-    private readonly SemaphoreSlim _turn = new(1, 1);
+    private readonly SemaphoreSlim _mutex = new(1, 1);
     private readonly TimeProvider _time;
     private byte[] _bytes = new byte[FirstBytes];
     private int _filled;
@@ -29,13 +29,13 @@ internal sealed class RedisSession : IDisposable
         var isOpen = false;
         try
         {
-            await session.Within(
+            await session.WithTimeout(
                 timeout, async limit => await session._socket.ConnectAsync(host, port, limit),
                 cancel);
 
             // A server without a password answers AUTH with an error but allows all clients, so that error is ignored.
             if (password is not null
-                && await session.Ask(timeout, cancel, user == "default" ? ["auth", password] : ["auth", user, password]) is RespReply.Refusal refusal
+                && await session.Send(timeout, cancel, user == "default" ? ["auth", password] : ["auth", user, password]) is RespReply.Error refusal
                 && !refusal.Reason.Contains("without any password", StringComparison.Ordinal))
             {
                 throw new IOException($"the server does not let us in: {SafeText.Of(refusal.Reason)}");
@@ -54,21 +54,21 @@ internal sealed class RedisSession : IDisposable
     }
 
     /// <summary>Sends one command and returns its reply.</summary>
-    public async Task<RespReply> Ask(TimeSpan timeout, CancellationToken cancel, params string[] words) =>
-        (await AskAll(timeout, cancel, words))[0];
+    public async Task<RespReply> Send(TimeSpan timeout, CancellationToken cancel, params string[] words) =>
+        (await SendAll(timeout, cancel, words))[0];
 
     /// <summary>Sends several commands in one pipeline and returns their replies.</summary>
     /// <exception cref="IOException">The connection broke, or a reply is malformed.</exception>
     /// <exception cref="TimeoutException">The server did not respond in time.</exception>
-    public async Task<RespReply[]> AskAll(
+    public async Task<RespReply[]> SendAll(
         TimeSpan timeout, CancellationToken cancel, params IReadOnlyList<string[]> commands)
     {
-        await _turn.WaitAsync(cancel);
+        await _mutex.WaitAsync(cancel);
         var isWhole = false;
         try
         {
             var replies = new RespReply[commands.Count];
-            await Within(
+            await WithTimeout(
                 timeout,
                 async limit =>
                 {
@@ -96,7 +96,7 @@ internal sealed class RedisSession : IDisposable
                 Dispose();
             }
 
-            _turn.Release();
+            _mutex.Release();
         }
     }
 
@@ -129,7 +129,7 @@ internal sealed class RedisSession : IDisposable
         }
     }
 
-    private async Task Within(TimeSpan timeout, Func<CancellationToken, Task> act, CancellationToken cancel)
+    private async Task WithTimeout(TimeSpan timeout, Func<CancellationToken, Task> act, CancellationToken cancel)
     {
         using var limit = new CancellationTokenSource(timeout, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancel);

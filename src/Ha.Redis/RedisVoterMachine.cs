@@ -8,9 +8,9 @@ namespace Ha.Redis;
 /// <param name="IsOnline">True if it is connected and synchronized, so that its acknowledgments count.</param>
 /// <param name="IsGone">True if it has not been online for some time.</param>
 /// <param name="Acknowledged">The replication offset that it has acknowledged.</param>
-/// <param name="ShutAt">The primary's offset when the node was locked out; null while it may connect.</param>
-public sealed record FollowerSeen(
-    string Node, bool IsWaiting, bool IsOnline, bool IsGone, ulong Acknowledged, ulong? ShutAt);
+/// <param name="DeniedAt">The primary's offset when the node was locked out; null while it may connect.</param>
+public sealed record RedisReplicaView(
+    string Node, bool IsWaiting, bool IsOnline, bool IsGone, ulong Acknowledged, ulong? DeniedAt);
 
 /// <summary>The next step that <see cref="RedisVoterMachine"/> asks the primary to take.</summary>
 public abstract record VoterStep
@@ -21,13 +21,13 @@ public abstract record VoterStep
 
     /// <summary>Do nothing.</summary>
     /// <param name="HasCopy">True if at least one replica is online and receiving the writes.</param>
-    public sealed record Rest(bool HasCopy) : VoterStep;
+    public sealed record Idle(bool HasCopy) : VoterStep;
 
     /// <summary>Lock these replicas out, so that they can no longer acknowledge writes.</summary>
-    public sealed record Shut(ValueList<string> Nodes) : VoterStep;
+    public sealed record Deny(ValueList<string> Nodes) : VoterStep;
 
     /// <summary>Allow these locked-out replicas to connect again, because no other replica is online.</summary>
-    public sealed record Open(ValueList<string> Nodes) : VoterStep;
+    public sealed record Allow(ValueList<string> Nodes) : VoterStep;
 
     /// <summary>Commit this sync record, and then allow the replicas that it adds to connect.</summary>
     public sealed record Commit(SyncRecord Record) : VoterStep;
@@ -45,7 +45,7 @@ public static class RedisVoterMachine
     /// <param name="record">The committed sync record. The primary itself remains a voter until a replica has all the
     /// data that it had at promotion.</param>
     /// <param name="others">All other nodes.</param>
-    public static VoterStep Next(string self, SyncRecord record, ValueList<FollowerSeen> others)
+    public static VoterStep Next(string self, SyncRecord record, ValueList<RedisReplicaView> others)
     {
         var waiting = others.Where(one => one.IsWaiting && !record.Voters.Contains(one.Node))
             .Select(one => one.Node).ToList();
@@ -55,26 +55,26 @@ public static class RedisVoterMachine
         }
 
         var voters = others.Where(one => record.Voters.Contains(one.Node)).ToList();
-        var sure = voters.Where(one => one is { IsOnline: true, ShutAt: null }).ToList();
-        var gone = voters.Where(one => one is { IsGone: true, ShutAt: null }).Select(one => one.Node).ToValueList();
+        var sure = voters.Where(one => one is { IsOnline: true, DeniedAt: null }).ToList();
+        var gone = voters.Where(one => one is { IsGone: true, DeniedAt: null }).Select(one => one.Node).ToValueList();
         if (gone.Count > 0 && sure.Count > 0)
         {
-            return new VoterStep.Shut(gone);
+            return new VoterStep.Deny(gone);
         }
 
-        var shut = voters.Where(one => one.ShutAt is not null).Select(one => one.Node).ToValueList();
+        var shut = voters.Where(one => one.DeniedAt is not null).Select(one => one.Node).ToValueList();
         if (shut.Count > 0 && sure.Count == 0)
         {
-            return new VoterStep.Open(shut);
+            return new VoterStep.Allow(shut);
         }
 
         var most = sure.Select(one => one.Acknowledged).DefaultIfEmpty().Max();
-        var needless = voters.Where(one => one.ShutAt <= most).Select(one => one.Node)
+        var needless = voters.Where(one => one.DeniedAt <= most).Select(one => one.Node)
             .Concat(record.Reached.Lsn <= most ? [self] : (string[])[])
             .Where(record.Voters.Contains).ToList();
         return sure.Count > 0 && needless.Count > 0
             ? Write(record, record.Voters.Except(needless, StringComparer.Ordinal))
-            : new VoterStep.Rest(sure.Count > 0);
+            : new VoterStep.Idle(sure.Count > 0);
     }
 
     /// <summary>Returns the sync record for a promotion. The previous voters are kept, because they still hold the

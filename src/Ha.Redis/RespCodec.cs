@@ -64,7 +64,7 @@ public static class RespCodec
         if (kind is '+' or '-')
         {
             var text = Encoding.UTF8.GetString(line);
-            reply = kind == '+' ? new RespReply.Text(text) : new RespReply.Refusal(text);
+            reply = kind == '+' ? new RespReply.Text(text) : new RespReply.Error(text);
             return true;
         }
 

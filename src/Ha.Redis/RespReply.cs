@@ -16,7 +16,7 @@ public abstract record RespReply
     public sealed record Number(long Value) : RespReply;
 
     /// <summary>An error reply. The reason starts with an error code such as READONLY.</summary>
-    public sealed record Refusal(string Reason) : RespReply;
+    public sealed record Error(string Reason) : RespReply;
 
     /// <summary>An array of replies.</summary>
     public sealed record Items(ValueList<RespReply> Values) : RespReply;

@@ -7,7 +7,7 @@ namespace Ha.Simulation;
 public sealed record Knobs
 {
     /// <summary>Production settings, with a well-behaved engine.</summary>
-    public static Knobs Quiet { get; } = new();
+    public static Knobs Default { get; } = new();
 
     /// <summary>How the cluster engine misbehaves throughout the run.</summary>
     public EngineFaults Engine { get; init; } = EngineFaults.None;
@@ -40,7 +40,7 @@ public sealed record Knobs
 
     /// <summary>Returns these settings adapted for a run of several simulated days, in which an hour without faults
     /// must be cheap to simulate.</summary>
-    public Knobs ForLongLife() => this with
+    public Knobs ForLongRun() => this with
     {
         Echo = (TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(5)),
 
@@ -52,27 +52,27 @@ public sealed record Knobs
     /// seeds.</summary>
     public static Knobs Of(Random random)
     {
-        bool Turned(int percent) => random.Next(100) < percent;
+        bool Chance(int percent) => random.Next(100) < percent;
         return new Knobs
         {
             Engine = new EngineFaults
             {
                 DetectionTime = TimeSpan.FromMilliseconds(800 + random.Next(3200)),
-                LongestSync = TimeSpan.FromMilliseconds(Turned(20) ? 3000 : 50),
-                LatestQuorum = TimeSpan.FromMilliseconds(Turned(25) ? 4000 : 20),
-                LongestLag = Turned(20) ? TimeSpan.FromMilliseconds(1 + random.Next(60)) : TimeSpan.Zero,
-                AbortPercent = Turned(25) ? 10 + random.Next(40) : 0,
-                UnknownDropPercent = Turned(25) ? 10 + random.Next(60) : 0,
-                GhostPercent = Turned(20) ? 50 : 0,
-                LingerPercent = Turned(20) ? 50 : 0,
-                IsSameProcessId = Turned(25),
-                IsQuorateAlone = Turned(50),
+                LongestSync = TimeSpan.FromMilliseconds(Chance(20) ? 3000 : 50),
+                LatestQuorum = TimeSpan.FromMilliseconds(Chance(25) ? 4000 : 20),
+                LongestLag = Chance(20) ? TimeSpan.FromMilliseconds(1 + random.Next(60)) : TimeSpan.Zero,
+                AbortPercent = Chance(25) ? 10 + random.Next(40) : 0,
+                UnknownDropPercent = Chance(25) ? 10 + random.Next(60) : 0,
+                GhostPercent = Chance(20) ? 50 : 0,
+                LingerPercent = Chance(20) ? 50 : 0,
+                IsSameProcessId = Chance(25),
+                IsQuorateAlone = Chance(50),
             },
-            LongestSync = TimeSpan.FromMilliseconds(Turned(15) ? 400 : 4),
-            EntriesBeforeSnapshot = Turned(30) ? 20 + random.Next(100) : 2000,
-            EntriesBetweenDigests = Turned(50) ? 5 + random.Next(50) : 500,
-            ChunkBytes = Turned(30) ? 300 + random.Next(2000) : 48 * 1024,
-            IsEmbedded = Turned(50),
+            LongestSync = TimeSpan.FromMilliseconds(Chance(15) ? 400 : 4),
+            EntriesBeforeSnapshot = Chance(30) ? 20 + random.Next(100) : 2000,
+            EntriesBetweenDigests = Chance(50) ? 5 + random.Next(50) : 500,
+            ChunkBytes = Chance(30) ? 300 + random.Next(2000) : 48 * 1024,
+            IsEmbedded = Chance(50),
         };
     }
 }

@@ -70,12 +70,12 @@ public static class Scenario
         var hasRouters = random.Next(16) == 0 && !isQuiet;
         var hasCache = random.Next(3) == 0;
         var hasStore = random.Next(3) == 0;
-        var isTold = random.Next(2) == 0;
+        var hasNotify = random.Next(2) == 0;
         return (shape, nodes) =>
         {
             var all = hasRouters ? WithRouters(shape, nodes) : Configuration(shape, nodes);
             all = hasCache ? all with { Resources = all.Resources.Add(Cache(shape, nodes)) } : all;
-            return hasStore ? WithStore(all, shape, nodes, isTold) : all;
+            return hasStore ? WithStore(all, shape, nodes, hasNotify) : all;
         };
     }
 
@@ -95,14 +95,14 @@ public static class Scenario
 
     // Adds a promotable clone with one primary, optionally with clone notifications. Location constraints on the
     // promoted role decide which instance is promoted.
-    private static Configuration WithStore(Configuration all, Random random, int nodes, bool isTold)
+    private static Configuration WithStore(Configuration all, Random random, int nodes, bool hasNotify)
     {
         var store = (Primitive)Resource("store", TimeSpan.FromSeconds(6));
         var clone = new Clone
         {
             Id = "store-clone",
             Meta = [AttributeSet.Of("store-meta", [
-                new NameValue("promotable", "true"), new NameValue("notify", isTold ? "true" : "false")])],
+                new NameValue("promotable", "true"), new NameValue("notify", hasNotify ? "true" : "false")])],
             Child = store with
             {
                 Operations = store.Operations.Add(new OperationDefinition

@@ -16,7 +16,7 @@ public sealed record SeedBatch(
 {
     /// <summary>One seed in this many runs twice to check that runs are deterministic. The second run disables the
     /// cache that the replicas share.</summary>
-    private const int SeedsBetweenDoubles = 100;
+    private const int DeterminismCheckInterval = 100;
 
     /// <summary>The totals of an empty batch.</summary>
     public static SeedBatch None { get; } = new(0, 0, 0, 0, TimeSpan.Zero, TimeSpan.Zero, []);
@@ -54,11 +54,11 @@ public sealed record SeedBatch(
             }
 
             using var run = new SeedRun(seed, null, life: life).Run();
-            using var again = seed % SeedsBetweenDoubles == 0
+            using var again = seed % DeterminismCheckInterval == 0
                 ? new SeedRun(seed, null, life: life) { IsSharing = false }.Run() : null;
             if (again is not null && again.Cluster.TraceHash != run.Cluster.TraceHash)
             {
-                run.Deviate();
+                run.MarkNondeterministic();
             }
 
             lock (gate)
@@ -83,7 +83,7 @@ public sealed record SeedBatch(
         + $"formed after {LongestForming.TotalSeconds:0} s at most, {Doubles} run twice alike, {Problems.Count} problems";
 
     /// <summary>Returns the combined totals of this batch and another.</summary>
-    public SeedBatch And(SeedBatch other) => new(
+    public SeedBatch Combine(SeedBatch other) => new(
         Seeds + other.Seeds, Hours + other.Hours, Faults + other.Faults, Events + other.Events,
         LongestHealing > other.LongestHealing ? LongestHealing : other.LongestHealing,
         LongestForming > other.LongestForming ? LongestForming : other.LongestForming,

@@ -13,10 +13,10 @@ public sealed class SeedRun : IDisposable
 {
     /// <summary>The step limit of a run. A typical run takes 50,000 steps, so reaching the limit indicates a livelock
     /// or a message storm.</summary>
-    private const long MostSteps = 1_500_000;
+    private const long MaxSteps = 1_500_000;
 
     /// <summary>Extra steps allowed per simulated hour of a long run. A typical hour takes 10,000.</summary>
-    private const long MostStepsOfHour = 200_000;
+    private const long MaxStepsPerHour = 200_000;
 
     /// <summary>In one run out of this many, the production log store mirrors the simulated disks to real
     /// files.</summary>
@@ -45,7 +45,7 @@ public sealed class SeedRun : IDisposable
     private readonly Configuration _first;
     private readonly bool _hasStore;
     private readonly bool _isBrief;
-    private readonly long _mostSteps;
+    private readonly long _maxSteps;
     private (Cib? Cib, long Now, bool IsSettled) _planned;
 
     /// <summary>Prepares a run with the fault schedule of its seed.</summary>
@@ -74,18 +74,18 @@ public sealed class SeedRun : IDisposable
         var shape = streams.Of("shape");
         Count = _isBrief ? SizeOfBrief(shape) : shape.Next(10) == 0 ? 6 + shape.Next(2) : 1 + shape.Next(5);
         _configuration = configuration(streams.Of("configuration"), Count);
-        _mostSteps = MostSteps + (MostStepsOfHour * (long)life.TotalHours);
+        _maxSteps = MaxSteps + (MaxStepsPerHour * (long)life.TotalHours);
         _hasStore = _configuration.Resources.Any(resource => resource.Id == "store-clone");
         _first = isLong ? Scenario.WithRareMonitors(_configuration) : _configuration;
         var knobs = Knobs.Of(streams.Of("knobs"));
         knobs = knobs with { IsEmbedded = isEmbedded ?? knobs.IsEmbedded };
-        Cluster = new SimulatedCluster(seed, Scenario.Hosts(Count), isLong ? knobs.ForLongLife() : knobs);
+        Cluster = new SimulatedCluster(seed, Scenario.Hosts(Count), isLong ? knobs.ForLongRun() : knobs);
         Faults = faults ?? (isLong
-            ? LifeSchedule.Of(streams.Of("life"), Count, life) : FaultSchedule.Of(seed, streams, Count, _hasStore));
+            ? LongRunSchedule.Of(streams.Of("life"), Count, life) : FaultSchedule.Of(seed, streams, Count, _hasStore));
         _injector = new FaultInjector(Cluster, random => isLong
             ? Scenario.WithRareMonitors(configuration(random, Count)) : configuration(random, Count));
         Cluster.EpochBegan = _injector.Ambushes.OnEpoch;
-        Cluster.Watch(_injector.Ambushes);
+        Cluster.AddWitness(_injector.Ambushes);
     }
 
     /// <summary>The seed that determines this run.</summary>
@@ -122,9 +122,9 @@ public sealed class SeedRun : IDisposable
 
     // A brief run ends with either the liveness check or the stability check, depending on its seed. Other runs do
     // both.
-    private bool TakesExam => !_isBrief || Seed % 2 == 0;
+    private bool ChecksLiveness => !_isBrief || Seed % 2 == 0;
 
-    private bool StaysAsItIs => !_isBrief || Seed % 2 != 0;
+    private bool ChecksStability => !_isBrief || Seed % 2 != 0;
 
     private SimulatedHost? Coordinator => Cluster.Hosts.FirstOrDefault(host => host.View is { IsCoordinator: true });
 
@@ -132,9 +132,9 @@ public sealed class SeedRun : IDisposable
     {
         get
         {
-            if (Cluster.Scheduler.Steps > _mostSteps)
+            if (Cluster.Scheduler.Steps > _maxSteps)
             {
-                Cluster.Violate($"L6: {_mostSteps} steps and no end: {Describe()}");
+                Cluster.Violate($"L6: {_maxSteps} steps and no end: {Describe()}");
             }
 
             return Cluster.World.Violation.Length > 0;
@@ -152,7 +152,7 @@ public sealed class SeedRun : IDisposable
 
         try
         {
-            Live();
+            RunPhases();
         }
         finally
         {
@@ -175,16 +175,16 @@ public sealed class SeedRun : IDisposable
         }
     }
 
-    private void Live()
+    private void RunPhases()
     {
         foreach (var host in Cluster.Hosts.ToList())
         {
             Cluster.Boot(host.Name);
         }
 
-        Begin(s_boot, IsFormed);
+        WaitDuringStartup(s_boot, IsFormed);
         Cluster.Propose("n1", "configuration", new CibChange.SetConfiguration(_first, "", null, ""));
-        Begin(s_firstStarts, IsServed);
+        WaitDuringStartup(s_firstStarts, AreResourcesRunning);
         var began = Cluster.Scheduler.Now;
         foreach (var fault in Faults)
         {
@@ -215,7 +215,7 @@ public sealed class SeedRun : IDisposable
     };
 
     // A brief run continues as soon as the condition holds; other runs wait for the full time.
-    private void Begin(TimeSpan time, Func<bool> isReached) =>
+    private void WaitDuringStartup(TimeSpan time, Func<bool> isReached) =>
         Cluster.Scheduler.RunUntil(() => IsBroken || (_isBrief && isReached()), time);
 
     /// <summary>Returns a failure report: the seed, the violation, the injected faults and the last lines of the
@@ -224,10 +224,10 @@ public sealed class SeedRun : IDisposable
         $"seed {Seed}, {Count} nodes on {(Cluster.Knobs.IsEmbedded ? "the embedded engine" : "corosync")}, {Faults.Count} faults: "
         + $"{Problem}\n  faults:\n    "
         + string.Join("\n    ", Faults.Take(FaultCount)) + "\n"
-        + Cluster.Story.Render([.. Cluster.Hosts.Select(host => host.Name)], lines);
+        + Cluster.Timeline.Render([.. Cluster.Hosts.Select(host => host.Name)], lines);
 
     /// <summary>Marks the run as failed because a second run of the same seed produced a different trace.</summary>
-    internal void Deviate() => Problem = Problem.Length == 0 ? "the same seed gave another run" : Problem;
+    internal void MarkNondeterministic() => Problem = Problem.Length == 0 ? "the same seed gave another run" : Problem;
 
     private void Until(TimeSpan at) => Cluster.Scheduler.RunUntil(() => IsBroken, at - Cluster.Scheduler.Now);
 
@@ -239,7 +239,7 @@ public sealed class SeedRun : IDisposable
         FormedAfter = Cluster.Scheduler.Now - began;
         Until(Cluster.Scheduler.Now + s_lastAnswers);
         Normalize();
-        Wait("L1: not well", HealingBound, IsWell);
+        Wait("L1: not well", HealingBound, IsHealthy);
         HealedAfter = Cluster.Scheduler.Now - began;
         if (IsBroken)
         {
@@ -247,45 +247,45 @@ public sealed class SeedRun : IDisposable
         }
 
         StaySettled();
-        if (!IsBroken && StaysAsItIs)
+        if (!IsBroken && ChecksStability)
         {
-            Cluster.Each(witness => witness.AtEnd());
-            CheckResources();
+            Cluster.NotifyWitnesses(witness => witness.AtEnd());
+            CheckTimerLeaks();
         }
 
-        if (!IsBroken && TakesExam)
+        if (!IsBroken && ChecksLiveness)
         {
-            new FinalExam(Cluster, Cluster.Streams.Of("exam"), IsServed, IsFormed).Take();
+            new LivenessCheck(Cluster, Cluster.Streams.Of("exam"), AreResourcesRunning, IsFormed).Run();
         }
     }
 
     /// <summary>Restores the original configuration and undoes maintenance mode, drains and target roles.</summary>
     private void Normalize()
     {
-        var wanted = _injector.TakenBack()
+        var wanted = _injector.UndoChanges()
             .Where(change => change is not CibChange.SetMeta set || Has(set.ResourceId))
             .Prepend(new CibChange.SetConfiguration(_configuration, "", null, ""));
         foreach (var (index, change) in wanted.Index())
         {
-            Again($"normal-{index}", change, 0);
+            ProposeWithRetry($"normal-{index}", change, 0);
         }
     }
 
     private bool Has(string id) => _configuration.Resources.Any(resource =>
         resource.Id == id || (resource is Group group && group.Members.Any(member => member.Id == id)));
 
-    private void Again(string id, CibChange change, int tries)
+    private void ProposeWithRetry(string id, CibChange change, int tries)
     {
         var isAsked = Cluster.Propose($"n{1 + (tries % Count)}", $"{id}-{tries}", change, outcome =>
         {
             if (outcome is not ChangeOutcome.Ok && tries < 20)
             {
-                Again(id, change, tries + 1);
+                ProposeWithRetry(id, change, tries + 1);
             }
         });
         if (!isAsked)
         {
-            Cluster.Scheduler.After(TimeSpan.FromSeconds(1), () => Again(id, change, tries + 1));
+            Cluster.Scheduler.After(TimeSpan.FromSeconds(1), () => ProposeWithRetry(id, change, tries + 1));
         }
     }
 
@@ -293,7 +293,7 @@ public sealed class SeedRun : IDisposable
     {
         if (!IsBroken && !Cluster.Scheduler.RunUntil(() => IsBroken || isReached(), bound))
         {
-            Cluster.Violate($"{what} after {bound.TotalSeconds:0} s: {Describe()}{Why()}");
+            Cluster.Violate($"{what} after {bound.TotalSeconds:0} s: {Describe()}{DescribePlan()}");
         }
     }
 
@@ -310,13 +310,13 @@ public sealed class SeedRun : IDisposable
         return true;
     }
 
-    private bool IsWell()
+    private bool IsHealthy()
     {
-        return IsFormed() && IsServed() && IsServedByAll();
+        return IsFormed() && AreResourcesRunning() && AreClonesRunning();
     }
 
     // True if every clone runs all its instances and every virtual router's address is on exactly one host.
-    private bool IsServedByAll()
+    private bool AreClonesRunning()
     {
         foreach (var resource in _configuration.Resources)
         {
@@ -336,7 +336,7 @@ public sealed class SeedRun : IDisposable
         return true;
     }
 
-    private bool IsServed()
+    private bool AreResourcesRunning()
     {
         foreach (var resource in (ReadOnlySpan<string>)["vip", "server", "database", "queue"])
         {
@@ -355,7 +355,7 @@ public sealed class SeedRun : IDisposable
         Wait("L1: the plan is not empty", HealingBound, IsSettled);
         Until(Cluster.Scheduler.Now + s_expiry);
         Wait("L1: the plan is not empty", HealingBound, IsSettled);
-        if (IsBroken || !StaysAsItIs)
+        if (IsBroken || !ChecksStability)
         {
             return;
         }
@@ -369,7 +369,7 @@ public sealed class SeedRun : IDisposable
         }
     }
 
-    private bool IsSettled() => IsWell() && Coordinator is { View: { } view } host
+    private bool IsSettled() => IsHealthy() && Coordinator is { View: { } view } host
         && view.Cib.Status.Fencing.All(record => record.State != FencingState.Pending)
         && IsSettledAt(view.Cib, host.Seconds);
 
@@ -384,11 +384,11 @@ public sealed class SeedRun : IDisposable
         return _planned.IsSettled;
     }
 
-    private void CheckResources()
+    private void CheckTimerLeaks()
     {
         foreach (var host in Cluster.Hosts)
         {
-            if (host.Running is { Timers: > 200 } running)
+            if (host.Daemon is { Timers: > 200 } running)
             {
                 Cluster.Violate($"S26: {host.Name} has {running.Timers} timers when all is quiet");
             }
@@ -396,7 +396,7 @@ public sealed class SeedRun : IDisposable
     }
 
     // Describes the coordinator's current plan, for the violation message.
-    private string Why()
+    private string DescribePlan()
     {
         if (Coordinator is not { View: { } view } host)
         {

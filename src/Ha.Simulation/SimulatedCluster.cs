@@ -6,10 +6,10 @@ using Ha.Actors.Replication;
 using Ha.Actors.Runtime;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
+using Ha.Simulation.Daemons;
 using Ha.Simulation.Engine;
 using Ha.Simulation.Fakes;
 using Ha.Simulation.Invariants;
-using Ha.Simulation.Programs;
 
 namespace Ha.Simulation;
 
@@ -19,7 +19,7 @@ namespace Ha.Simulation;
 public sealed partial class SimulatedCluster : IDisposable
 {
     private readonly SortedDictionary<string, SimulatedHost> _hosts = new(StringComparer.Ordinal);
-    private readonly List<SimulatedProgram> _programs = [];
+    private readonly List<SimulatedDaemon> _programs = [];
     private readonly TraceHash _trace = new();
     private readonly Random _power;
     private readonly int _seed;
@@ -47,12 +47,12 @@ public sealed partial class SimulatedCluster : IDisposable
             : new SimulatedNetwork(Scheduler, Streams.Of("network"), hosts, knobs.Engine, votes);
         _power = Streams.Of("power");
         Routers = new SimulatedRouters(this);
-        News = new SimulatedNews(this);
+        News = new SimulatedExitNotifier(this);
         foreach (var (index, name) in hosts.Index())
         {
             var disk = new SimulatedDisk(Scheduler, Streams.Of($"disk {name}"), name) { LongestSync = knobs.LongestSync };
             var host = new SimulatedHost(name, (uint)(index + 1), disk, World[name]);
-            disk.OnStored = (before, after) => Each(witness => witness.Stored(host, before, after));
+            disk.OnStored = (before, after) => NotifyWitnesses(witness => witness.Stored(host, before, after));
             disk.OnMismatch = text => Violate($"S19: {text}");
             _hosts.Add(name, host);
         }
@@ -89,7 +89,7 @@ public sealed partial class SimulatedCluster : IDisposable
 
     internal SimulatedRouters Routers { get; }
 
-    internal SimulatedNews News { get; }
+    internal SimulatedExitNotifier News { get; }
 
     /// <summary>Returns the hosts that currently hold a virtual router's address.</summary>
     public IReadOnlyList<string> HoldersOf(string router) => Routers.Holders(router);
@@ -119,13 +119,13 @@ public sealed partial class SimulatedCluster : IDisposable
     public TimeSpan? WatchdogTimeout { get; set; }
 
     /// <summary>Hosts whose power supply has failed. Attempts to boot them have no effect.</summary>
-    public HashSet<string> Unfed { get; } = new(StringComparer.Ordinal);
+    public HashSet<string> WithoutPowerSupply { get; } = new(StringComparer.Ordinal);
 
     /// <summary>All hosts, ordered by name.</summary>
     public IEnumerable<SimulatedHost> Hosts => _hosts.Values;
 
     /// <summary>The events of the run so far, for debugging.</summary>
-    public Timeline Story { get; } = new();
+    public Timeline Timeline { get; } = new();
 
     /// <summary>A hash of all recorded events. Two runs of the same seed must have the same hash.</summary>
     public string TraceHash => _trace.ToString();
@@ -145,20 +145,20 @@ public sealed partial class SimulatedCluster : IDisposable
     public void Boot(string name)
     {
         var host = _hosts[name];
-        if (Unfed.Contains(name))
+        if (WithoutPowerSupply.Contains(name))
         {
             return;
         }
 
         if (!host.Truth.IsPowered)
         {
-            Tell(name, "boots");
+            Record(name, "boots");
             host.Truth.PowerOn();
             host.WallClockJump = TimeSpan.Zero;
         }
 
         Network.StartEngine(host.Number);
-        StartProgram(name);
+        StartDaemon(name);
     }
 
     /// <summary>Cuts a host's power.</summary>
@@ -167,37 +167,37 @@ public sealed partial class SimulatedCluster : IDisposable
         var host = _hosts[name];
         if (host.Truth.IsPowered)
         {
-            Tell(name, "loses power");
+            Record(name, "loses power");
             host.Truth.PowerOff();
             host.Watchdog?.LosePower();
-            EndProgram(name);
+            EndDaemon(name);
             Network.EndEngine(host.Number, "power is off");
         }
     }
 
     /// <summary>Kills a host's daemon immediately. The resources on the host keep running.</summary>
-    public void KillProgram(string name)
+    public void KillDaemon(string name)
     {
-        if (_hosts[name].Running is not null)
+        if (_hosts[name].Daemon is not null)
         {
-            Tell(name, "program is killed");
-            EndProgram(name);
+            Record(name, "program is killed");
+            EndDaemon(name);
         }
     }
 
     /// <summary>Starts a host's daemon, unless it is already running or the host is off.</summary>
-    public void StartProgram(string name)
+    public void StartDaemon(string name)
     {
         var host = _hosts[name];
-        if (host.Running is not null || !host.Truth.IsPowered)
+        if (host.Daemon is not null || !host.Truth.IsPowered)
         {
             return;
         }
 
-        host.Program++;
-        var incarnation = $"{name}-{host.Program}";
-        var running = new SimulatedProgram(Scheduler) { WallClockJump = host.WallClockJump };
-        host.Running = running;
+        host.Incarnation++;
+        var incarnation = $"{name}-{host.Incarnation}";
+        var running = new SimulatedDaemon(Scheduler) { WallClockJump = host.WallClockJump };
+        host.Daemon = running;
         _programs.Add(running);
         host.Link = Network.Connect(
             host.Number, name, Network.Faults.IsSameProcessId ? 1000 + host.Number : _process++);
@@ -217,21 +217,22 @@ public sealed partial class SimulatedCluster : IDisposable
                 Scheduler, host.Truth, Streams.Of($"agents {incarnation}"), () => host.AgentFaults, new AgentPort(this)),
             new AgentPort(this));
         var fencing = new SimulatedFencing(
-            Scheduler, Streams.Of($"fencing {incarnation}"), request => DeviceFaults?.Invoke(request) ?? FencingFaults, new PowerPort(this, host.Program), name);
-        Each(witness => witness.ProgramStarted(host));
-        var program = host.Program;
-        running.Hear<LogEvent>(line => Log(name, line));
-        running.Hear<AllDeadLetters>(lost => Lost(name, lost));
-        running.Hear<EverythingStopped>(_ => RestartSoon(host, program));
-        var hands = new NodeHands(config, host.Link, host.Disk, agents, fencing)
+            Scheduler, Streams.Of($"fencing {incarnation}"), request => DeviceFaults?.Invoke(request) ?? FencingFaults, new PowerPort(this, host.Incarnation), name);
+        NotifyWitnesses(witness => witness.DaemonStarted(host));
+        var program = host.Incarnation;
+        running.Subscribe<LogEvent>(line => Log(name, line));
+        running.Subscribe<AllDeadLetters>(lost => OnDeadLetter(name, lost));
+        running.Subscribe<EverythingStopped>(_ => RestartSoon(host, program));
+        var ports = new NodePorts(config, host.Link, host.Disk, agents, fencing)
         {
-            Watcher = new CallbackRef(running.System, happened => See(host, program, (ReplicaEvent)happened)),
+            Watcher = new CallbackRef(
+                running.System, happened => OnReplicaEvent(host, program, (ReplicaEvent)happened)),
             Random = Streams.Of($"devices {incarnation}"),
             Fail = reason => Violate($"{name} ends: {reason}"),
             End = running.End,
             Watchdog = WatchdogTimeout is { } time ? WatchdogOf(host, time) : null,
         };
-        host.Node = running.System.ActorOf(Props.Create(() => new NodeActor(hands)), name);
+        host.Node = running.System.ActorOf(Props.Create(() => new NodeActor(ports)), name);
     }
 
     /// <summary>Suspends a host's daemon for the given time. If <paramref name="withEngine"/> is true, the engine is
@@ -239,20 +240,20 @@ public sealed partial class SimulatedCluster : IDisposable
     public void Pause(string name, TimeSpan length, bool withEngine)
     {
         var host = _hosts[name];
-        if (host.Running is not { IsPaused: false } running)
+        if (host.Daemon is not { IsPaused: false } running)
         {
             return;
         }
 
-        Tell(name, withEngine ? "host stands still" : "program stands still");
+        Record(name, withEngine ? "host stands still" : "program stands still");
         running.Pause();
-        Network.PauseProgram(host.Number, isPaused: true);
+        Network.PauseDaemon(host.Number, isPaused: true);
         if (withEngine)
         {
             Network.Freeze(host.Number);
         }
 
-        var program = host.Program;
+        var program = host.Incarnation;
         Scheduler.After(length, () =>
         {
             if (withEngine)
@@ -260,7 +261,7 @@ public sealed partial class SimulatedCluster : IDisposable
                 Network.Thaw(host.Number);
             }
 
-            if (host.Program == program)
+            if (host.Incarnation == program)
             {
                 Resume(name);
             }
@@ -271,12 +272,12 @@ public sealed partial class SimulatedCluster : IDisposable
     public void Resume(string name)
     {
         var host = _hosts[name];
-        if (host.Running is { IsPaused: true } running)
+        if (host.Daemon is { IsPaused: true } running)
         {
-            Tell(name, "goes on");
+            Record(name, "goes on");
             host.ChangedAt = Scheduler.Now;
             running.Resume();
-            Network.PauseProgram(host.Number, isPaused: false);
+            Network.PauseDaemon(host.Number, isPaused: false);
         }
     }
 
@@ -289,9 +290,9 @@ public sealed partial class SimulatedCluster : IDisposable
             return;
         }
 
-        Tell(name, $"wall clock jumps by {by.TotalSeconds:0} s");
+        Record(name, $"wall clock jumps by {by.TotalSeconds:0} s");
         host.WallClockJump += by;
-        if (host.Running is { } running)
+        if (host.Daemon is { } running)
         {
             running.WallClockJump = host.WallClockJump;
         }
@@ -302,16 +303,16 @@ public sealed partial class SimulatedCluster : IDisposable
     public bool Propose(string name, string requestId, CibChange change, Action<ChangeOutcome>? onAnswer = null)
     {
         var host = _hosts[name];
-        if (host is not { Running.IsPaused: false })
+        if (host is not { Daemon.IsPaused: false })
         {
             return false;
         }
 
         var deadline = TimeSpan.FromSeconds(20);
-        Each(witness => witness.Asked(host, requestId, change, deadline));
-        Ask(host, new ReplicaMessage.Propose(requestId, "a person", change, deadline), outcome =>
+        NotifyWitnesses(witness => witness.ChangeSubmitted(host, requestId, change, deadline));
+        Submit(host, new ReplicaMessage.Propose(requestId, "a person", change, deadline), outcome =>
         {
-            Each(witness => witness.Answered(host, requestId, outcome));
+            NotifyWitnesses(witness => witness.ChangeAnswered(host, requestId, outcome));
             onAnswer?.Invoke(outcome);
         });
         return true;
@@ -319,9 +320,9 @@ public sealed partial class SimulatedCluster : IDisposable
 
     /// <summary>Submits a change to a host's daemon, if it is running, without notifying the invariant
     /// checkers.</summary>
-    internal void Ask(SimulatedHost host, ReplicaMessage.Propose change, Action<ChangeOutcome> onAnswer)
+    internal void Submit(SimulatedHost host, ReplicaMessage.Propose change, Action<ChangeOutcome> onAnswer)
     {
-        if (host is { Running: { } running, Node: { } node })
+        if (host is { Daemon: { } running, Node: { } node })
         {
             node.Tell(change, new CallbackRef(running.System, answer => onAnswer(((ChangeAnswer)answer).Outcome)));
         }
@@ -330,10 +331,10 @@ public sealed partial class SimulatedCluster : IDisposable
     /// <summary>Adds an event to the timeline and the trace hash.</summary>
     /// <param name="host">The host concerned; empty for the whole cluster.</param>
     /// <param name="text">What happened.</param>
-    public void Tell(string host, string text)
+    public void Record(string host, string text)
     {
         var at = Scheduler.Now;
-        Story.Add(at, host, text);
+        Timeline.Add(at, host, text);
         _trace.Add(at, host, text);
     }
 
@@ -342,16 +343,16 @@ public sealed partial class SimulatedCluster : IDisposable
     {
         if (World.Violation.Length == 0)
         {
-            Tell("", $"VIOLATION {what}");
+            Record("", $"VIOLATION {what}");
         }
 
         World.Violate(what);
     }
 
     /// <summary>Adds an observer that receives the same events as the invariant checkers.</summary>
-    internal void Watch(Witness witness) => Witnesses = [.. Witnesses, witness];
+    internal void AddWitness(Witness witness) => Witnesses = [.. Witnesses, witness];
 
-    internal void Each(Action<Witness> tell)
+    internal void NotifyWitnesses(Action<Witness> tell)
     {
         foreach (var witness in Witnesses)
         {
@@ -359,9 +360,9 @@ public sealed partial class SimulatedCluster : IDisposable
         }
     }
 
-    private void See(SimulatedHost host, int program, ReplicaEvent happened)
+    private void OnReplicaEvent(SimulatedHost host, int program, ReplicaEvent happened)
     {
-        if (happened is not ReplicaEvent.Moved moved || host.Program != program || host.Running is null)
+        if (happened is not ReplicaEvent.StateChanged moved || host.Incarnation != program || host.Daemon is null)
         {
             return;
         }
@@ -374,7 +375,7 @@ public sealed partial class SimulatedCluster : IDisposable
             host.ChangedAt = Scheduler.Now;
         }
 
-        Each(witness => witness.Moved(host, before, moved));
+        NotifyWitnesses(witness => witness.ViewChanged(host, before, moved));
         if (moved.View.Epoch is EpochState.Active active && active.Number > _lastEpoch)
         {
             _lastEpoch = active.Number;
@@ -386,7 +387,7 @@ public sealed partial class SimulatedCluster : IDisposable
     // its own node is pending.
     private void RestartSoon(SimulatedHost host, int program) => Scheduler.After(TimeSpan.Zero, () =>
     {
-        if (host.Program == program && host.Running is not null)
+        if (host.Incarnation == program && host.Daemon is not null)
         {
             if (host.Watchdog is not null && host.View!.Cib.Status.Fencing.Any(record =>
                 record.Target == host.Name && record is { State: FencingState.Pending, Action: not "on" }))
@@ -395,15 +396,15 @@ public sealed partial class SimulatedCluster : IDisposable
                 return;
             }
 
-            KillProgram(host.Name);
-            Scheduler.After(TimeSpan.FromSeconds(1), () => StartProgram(host.Name));
+            KillDaemon(host.Name);
+            Scheduler.After(TimeSpan.FromSeconds(1), () => StartDaemon(host.Name));
         }
     });
 
-    private void EndProgram(string name)
+    private void EndDaemon(string name)
     {
         var host = _hosts[name];
-        if (host.Running is not { } running)
+        if (host.Daemon is not { } running)
         {
             return;
         }
@@ -411,9 +412,9 @@ public sealed partial class SimulatedCluster : IDisposable
         host.Disk.Crash();
         host.Link!.Stop();
         running.Kill();
-        host.Running = null;
+        host.Daemon = null;
         host.Node = null;
         host.View = null;
-        Each(witness => witness.ProgramEnded(host));
+        NotifyWitnesses(witness => witness.DaemonEnded(host));
     }
 }

@@ -1,9 +1,9 @@
 using Akka.Actor;
 using Ha.Actors.Replication;
+using Ha.Simulation.Daemons;
 using Ha.Simulation.Engine;
 using Ha.Simulation.Fakes;
 using Ha.Simulation.Invariants;
-using Ha.Simulation.Programs;
 
 namespace Ha.Simulation;
 
@@ -24,10 +24,10 @@ public sealed class SimulatedHost(string name, uint number, SimulatedDisk disk, 
 
     /// <summary>The number of times that a daemon has started on this host, which identifies the current
     /// incarnation.</summary>
-    public int Program { get; internal set; }
+    public int Incarnation { get; internal set; }
 
     /// <summary>The running daemon; null if there is none.</summary>
-    public SimulatedProgram? Running { get; internal set; }
+    public SimulatedDaemon? Daemon { get; internal set; }
 
     /// <summary>The root actor of the running daemon; null if there is none.</summary>
     public IActorRef? Node { get; internal set; }
@@ -49,7 +49,7 @@ public sealed class SimulatedHost(string name, uint number, SimulatedDisk disk, 
     public TimeSpan WallClockJump { get; internal set; }
 
     /// <summary>The cluster time in seconds according to the running daemon; 0 if there is none.</summary>
-    public long Seconds => View is { } view && Running is { } running
+    public long Seconds => View is { } view && Daemon is { } running
         ? view.Seconds(running.Now, running.WallClock) : 0;
 
     internal SimulatedLink? Link { get; set; }

@@ -19,30 +19,30 @@ public sealed partial class SimulatedCluster
     public void Leave(string name, bool keepsResources, TimeSpan away)
     {
         var host = _hosts[name];
-        if (host is not { Running: { } running, Node: { } node })
+        if (host is not { Daemon: { } running, Node: { } node })
         {
             return;
         }
 
-        Tell(name, keepsResources ? "program is told to start anew" : away > TimeSpan.Zero ? "program is told to end" : "host is shut down");
-        var program = host.Program;
-        running.Hear<NodeEnding>(ending => Scheduler.After(TimeSpan.Zero, () =>
+        Record(name, keepsResources ? "program is told to start anew" : away > TimeSpan.Zero ? "program is told to end" : "host is shut down");
+        var program = host.Incarnation;
+        running.Subscribe<NodeEnding>(ending => Scheduler.After(TimeSpan.Zero, () =>
         {
-            if (host.Program != program || host.Running is null)
+            if (host.Incarnation != program || host.Daemon is null)
             {
                 return;
             }
 
-            Tell(name, $"program ends{(ending.IsClean ? "" : " with something left behind")}: {ending.Text}");
+            Record(name, $"program ends{(ending.IsClean ? "" : " with something left behind")}: {ending.Text}");
             if (host.View is { } view && LeaveMachine.Remaining(view.Cib, name).Count == 0)
             {
                 host.Watchdog?.Disarm();
             }
 
-            EndProgram(name);
+            EndDaemon(name);
             if (away > TimeSpan.Zero)
             {
-                Scheduler.After(away, () => StartProgram(name));
+                Scheduler.After(away, () => StartDaemon(name));
                 return;
             }
 

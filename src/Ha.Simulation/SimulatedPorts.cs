@@ -17,7 +17,7 @@ public sealed partial class SimulatedCluster
     private void Cut(string by, FenceRequest request)
     {
         var host = _hosts[request.Target];
-        Each(witness => witness.PowerCut(by, host, request));
+        NotifyWitnesses(witness => witness.PowerCut(by, host, request));
         PowerOff(request.Target);
         if (request.Action == "reboot")
         {
@@ -52,7 +52,7 @@ public sealed partial class SimulatedCluster
     {
         if (host.Truth.IsPowered)
         {
-            Tell(host.Name, "watchdog restarts the host");
+            Record(host.Name, "watchdog restarts the host");
             PowerOff(host.Name);
             BootSoon(host);
         }
@@ -63,7 +63,7 @@ public sealed partial class SimulatedCluster
         var text = $"{line.Message}{(line.Cause is { } cause ? $" ({cause})" : "")}";
         if (line.LogLevel() != LogLevel.DebugLevel)
         {
-            Tell(name, text);
+            Record(name, text);
         }
 
         if (line.LogLevel() == LogLevel.ErrorLevel && !(IsAltered && IsAboutAltered(text)))
@@ -78,7 +78,7 @@ public sealed partial class SimulatedCluster
 
     // Checks invariant S29: none of this project's messages may go unhandled or be sent to an actor that does not
     // exist.
-    private void Lost(string name, AllDeadLetters lost)
+    private void OnDeadLetter(string name, AllDeadLetters lost)
     {
         if (lost.Message.GetType().Namespace?.StartsWith("Ha.", StringComparison.Ordinal) is true)
         {
@@ -94,21 +94,21 @@ public sealed partial class SimulatedCluster
     private sealed class AgentPort(SimulatedCluster cluster) : IAgentWitness
     {
         public void AgentBegins(string host, AgentRequest request) =>
-            cluster.Each(witness => witness.AgentBegins(cluster[host], request));
+            cluster.NotifyWitnesses(witness => witness.AgentBegins(cluster[host], request));
 
         public void AgentEnds(string host, AgentRequest request, AgentResult result) =>
-            cluster.Each(witness => witness.AgentEnds(cluster[host], request, result));
+            cluster.NotifyWitnesses(witness => witness.AgentEnds(cluster[host], request, result));
 
         public void ResourceStarted(string host, string resource) =>
-            cluster.Each(witness => witness.ResourceStarted(cluster[host], resource));
+            cluster.NotifyWitnesses(witness => witness.ResourceStarted(cluster[host], resource));
     }
 
     private sealed class PowerPort(SimulatedCluster cluster, int program) : IPowerSwitch
     {
         public void FencingBegins(string by, FenceRequest request)
         {
-            cluster.Tell(by, $"fence agent of {request.Target} begins ({request.Action})");
-            cluster.Each(witness => witness.FencingBegins(cluster[by], request));
+            cluster.Record(by, $"fence agent of {request.Target} begins ({request.Action})");
+            cluster.NotifyWitnesses(witness => witness.FencingBegins(cluster[by], request));
         }
 
         public void Cut(string by, FenceRequest request) => cluster.Cut(by, request);
@@ -117,8 +117,8 @@ public sealed partial class SimulatedCluster
 
         public void FencingEnds(string by, FenceRequest request, FenceResult result)
         {
-            cluster.Tell(by, $"fence agent of {request.Target} ends: {(result.Succeeded ? "done" : result.Text)}");
-            cluster.Each(witness => witness.FencingEnds(cluster[by], program, request, result));
+            cluster.Record(by, $"fence agent of {request.Target} ends: {(result.Succeeded ? "done" : result.Text)}");
+            cluster.NotifyWitnesses(witness => witness.FencingEnds(cluster[by], program, request, result));
         }
     }
 }

@@ -1,5 +1,5 @@
 using Akka.Dispatch;
-using Ha.Simulation.Programs;
+using Ha.Simulation.Daemons;
 
 namespace Ha.Simulation;
 
@@ -8,11 +8,11 @@ namespace Ha.Simulation;
 public sealed class SimulatedScheduler
 {
     private readonly Random _random;
-    private readonly List<(SimulatedProgram Program, IRunnable Turn)> _ready = [];
+    private readonly List<(SimulatedDaemon Program, IRunnable Turn)> _ready = [];
     private readonly PriorityQueue<SimulatedTimer, (TimeSpan At, long Order)> _timers = new();
     private readonly DateTimeOffset _epoch = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
     private Thread? _thread;
-    private volatile string? _stranger;
+    private volatile string? _foreignThreadStack;
     private long _order;
 
     /// <summary>Creates a scheduler at virtual time zero.</summary>
@@ -78,13 +78,13 @@ public sealed class SimulatedScheduler
     public void RunUntilIdle() => Run(() => Step(Now));
 
     /// <summary>Queues an actor turn of a daemon.</summary>
-    internal void Post(SimulatedProgram program, IRunnable turn)
+    internal void Post(SimulatedDaemon program, IRunnable turn)
     {
         if (_thread is { } thread && thread != Thread.CurrentThread)
         {
             // A call from another thread, most likely caused by Ask or Task.Run, would make the run nondeterministic.
             // Save the stack trace so that the event loop can throw.
-            _stranger = Environment.StackTrace;
+            _foreignThreadStack = Environment.StackTrace;
             return;
         }
 
@@ -92,7 +92,7 @@ public sealed class SimulatedScheduler
     }
 
     /// <summary>Removes a daemon's pending turns from the ready list and returns them.</summary>
-    internal List<IRunnable> Withdraw(SimulatedProgram program)
+    internal List<IRunnable> Withdraw(SimulatedDaemon program)
     {
         var turns = _ready.Where(one => one.Program == program).Select(one => one.Turn).ToList();
         _ready.RemoveAll(one => one.Program == program);
@@ -110,7 +110,7 @@ public sealed class SimulatedScheduler
         {
             while (step())
             {
-                if (_stranger is { } trace)
+                if (_foreignThreadStack is { } trace)
                 {
                     throw new InvalidOperationException($"a program of a simulation went on in another thread:\n{trace}");
                 }

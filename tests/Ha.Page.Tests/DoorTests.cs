@@ -22,13 +22,13 @@ public sealed class DoorTests : IAsyncLifetime
     private PaperCluster _cluster = null!;
     private NodeClient _socket = null!;
     private WebApplication _app = null!;
-    private OnceEntrance _entrance = null!;
+    private OneTimeLinkAuth _entrance = null!;
 
     public async Task InitializeAsync()
     {
         _cluster = await PaperCluster.Start(Configuration);
         _socket = new NodeClient(_cluster.Socket, TimeSpan.FromSeconds(30));
-        (_app, _entrance) = await PageApp.StartHere(_socket, 0, TimeProvider.System, CancellationToken.None);
+        (_app, _entrance) = await WebUiApp.StartOnLoopback(_socket, 0, TimeProvider.System, CancellationToken.None);
     }
 
     public async Task DisposeAsync()
@@ -60,10 +60,10 @@ public sealed class DoorTests : IAsyncLifetime
     public void And_for_five_minutes()
     {
         var time = new LateClock();
-        var entrance = new OnceEntrance(time);
+        var entrance = new OneTimeLinkAuth(time);
         time.Minutes = 6;
-        Assert.Null(entrance.Take(entrance.Address.Split("#key=")[1]));
-        Assert.NotNull(new OnceEntrance(time) is var fresh ? fresh.Take(fresh.Address.Split("#key=")[1]) : null);
+        Assert.Null(entrance.Authenticate(entrance.Address.Split("#key=")[1]));
+        Assert.NotNull(new OneTimeLinkAuth(time) is var fresh ? fresh.Authenticate(fresh.Address.Split("#key=")[1]) : null);
     }
 
     [Theory]
@@ -109,8 +109,8 @@ public sealed class DoorTests : IAsyncLifetime
     public async Task Every_file_has_its_type_and_the_rules_for_browsers()
     {
         using var client = Client();
-        Assert.Contains("index.html", PageFiles.Names);
-        foreach (var name in PageFiles.Names)
+        Assert.Contains("index.html", WebFiles.Names);
+        foreach (var name in WebFiles.Names)
         {
             var answer = await client.GetAsync($"/{name}");
             Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
@@ -157,13 +157,13 @@ public sealed class DoorTests : IAsyncLifetime
         await using var server = await ServedPage.Of(_cluster, AccessLog.None);
         var token = await Token("ana", "viewer");
         using var client = Client(server);
-        var wrong = Enumerable.Range(0, PageLimits.MaxWrongTokensAtOnce + 2)
+        var wrong = Enumerable.Range(0, WebLimits.MaxWrongTokensAtOnce + 2)
             .Select(_ => client.PostAsync("/session", new StringContent("00000-00000-00000-00000-00000"))).ToList();
         var early = await Task.WhenAny(wrong);
         Assert.Equal(HttpStatusCode.TooManyRequests, (await early).StatusCode);
         Assert.Equal(HttpStatusCode.NoContent, (await client.PostAsync("/session", new StringContent(token))).StatusCode);
         Assert.Equal(
-            PageLimits.MaxWrongTokensAtOnce,
+            WebLimits.MaxWrongTokensAtOnce,
             (await Task.WhenAll(wrong)).Count(answer => answer.StatusCode == HttpStatusCode.Unauthorized));
         Assert.Equal(
             HttpStatusCode.RequestEntityTooLarge, (await client.PostAsync("/session", new StringContent(new string('0', 5000)))).StatusCode);
@@ -180,7 +180,7 @@ public sealed class DoorTests : IAsyncLifetime
         Assert.StartsWith("ana                     operator  until ", list, StringComparison.Ordinal);
         var (code, _, error) = await _cluster.Run("token", "add", "ana", "--state", _cluster.Folder);
         Assert.Equal((ExitCode.Refused, "ha: ana has a token; first: ha token remove ana\n"), (code, error));
-        var tokens = PageTokens.Of(_cluster.Folder);
+        var tokens = WebTokenStore.Of(_cluster.Folder);
         var now = TimeProvider.System.GetUtcNow();
         Assert.NotNull(tokens.Find(token, now.AddDays(89)));
         Assert.Null(tokens.Find(token, now.AddDays(91)));
@@ -217,7 +217,7 @@ public sealed class DoorTests : IAsyncLifetime
         {
             BaseAddress = new Uri(server?.Address ?? $"http://127.0.0.1:{_entrance.Port}"),
         };
-        client.DefaultRequestHeaders.Add(PageDoor.OwnHeader, "1");
+        client.DefaultRequestHeaders.Add(WebAuthMiddleware.CsrfHeader, "1");
         return client;
     }
 

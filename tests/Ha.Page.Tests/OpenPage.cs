@@ -35,7 +35,7 @@ internal sealed class OpenPage : IAsyncDisposable
     public static async Task<OpenPage> Of(PaperCluster cluster, IPage page)
     {
         var client = new NodeClient(cluster.Socket, TimeSpan.FromSeconds(35));
-        var (app, entrance) = await PageApp.StartHere(client, 0, TimeProvider.System, CancellationToken.None);
+        var (app, entrance) = await WebUiApp.StartOnLoopback(client, 0, TimeProvider.System, CancellationToken.None);
         var open = new OpenPage(cluster, client, app, page);
         await page.GotoAsync(entrance.Address);
         await Assertions.Expect(page.Locator("nav a").First).ToBeVisibleAsync();

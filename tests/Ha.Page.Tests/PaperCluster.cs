@@ -22,10 +22,10 @@ internal sealed class PaperCluster : INodeGateway, IAsyncDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("ha-page-").FullName;
     private readonly EventLog _events = new();
-    private readonly StepLog _steps = new();
+    private readonly ChangeJournal _steps = new();
     private readonly RevisionLog _revisions = new();
     private readonly Lock _gate = new();
-    private NoticeMemory _memory = NoticeMemory.Empty;
+    private NotifyTracker _memory = NotifyTracker.Empty;
     private ApiServer? _server;
     private TaskCompletionSource _moved = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _index = 1;
@@ -60,7 +60,7 @@ internal sealed class PaperCluster : INodeGateway, IAsyncDisposable
         cluster.Settle();
         cluster.Routes = new ApiRoutes(cluster);
         cluster._server = await ApiServer.Start(
-            cluster.Socket, cluster.Routes, Doorkeeper.OfHost(), CancellationToken.None);
+            cluster.Socket, cluster.Routes, SocketAuthorizer.OfHost(), CancellationToken.None);
         return cluster;
     }
 
@@ -157,16 +157,16 @@ internal sealed class PaperCluster : INodeGateway, IAsyncDisposable
 
     public IReadOnlyList<EventReply> EventsAfter(long after) => _events.After(after);
 
-    public Task<HistoryAnswer> Past(string stream, HistoryQuery query, CancellationToken cancel)
+    public Task<HistoryAnswer> QueryHistory(string stream, HistoryQuery query, CancellationToken cancel)
     {
-        IEnumerable<HistoryItem> all = stream == PastStreams.Steps ? _steps.After(-1) : [];
+        IEnumerable<HistoryItem> all = stream == HistoryStreams.Steps ? _steps.After(-1) : [];
         var found = new HistoryAnswer(
             [
                 .. all.Where(item => item.Number > query.Above && item.Number < query.Below && item.At >= query.Since
                     && query.IsWanted(item)).TakeLast(query.Max),
             ],
             "");
-        return Task.FromResult(stream == PastStreams.Revisions ? _revisions.With(new HistoryAnswer([], ""), query) : found);
+        return Task.FromResult(stream == HistoryStreams.Revisions ? _revisions.With(new HistoryAnswer([], ""), query) : found);
     }
 
     public async ValueTask DisposeAsync()
@@ -186,7 +186,7 @@ internal sealed class PaperCluster : INodeGateway, IAsyncDisposable
 
     /// <summary>And comes back.</summary>
     public async Task Return() => _server = await ApiServer.Start(
-        Socket, Routes, Doorkeeper.OfHost(), CancellationToken.None);
+        Socket, Routes, SocketAuthorizer.OfHost(), CancellationToken.None);
 
     private long Seconds => Now.ToUnixTimeSeconds();
 

@@ -9,9 +9,9 @@ namespace Ha.Page.Tests;
 /// <summary>A node's page on the network, as node.conf turns it on: by TLS, on loopback.</summary>
 internal sealed class ServedPage : IAsyncDisposable
 {
-    private readonly PageServer _server;
+    private readonly WebUiServer _server;
 
-    private ServedPage(PageServer server, string address, string fingerprint) =>
+    private ServedPage(WebUiServer server, string address, string fingerprint) =>
         (_server, Address, Fingerprint) = (server, address, fingerprint);
 
     public string Address { get; }
@@ -22,10 +22,10 @@ internal sealed class ServedPage : IAsyncDisposable
     public static async Task<ServedPage> Of(PaperCluster cluster, AccessLog log)
     {
         var place = new IPEndPoint(IPAddress.Loopback, TestPorts.Next());
-        var settings = new NodeSettings { StateFolder = cluster.Folder, Page = new PageSettings { Listen = place } };
+        var settings = new NodeSettings { StateDirectory = cluster.Folder, Page = new WebSettings { Listen = place } };
         var said = new TaskCompletionSource<(bool IsTrouble, string Text)>(
             TaskCreationOptions.RunContinuationsAsynchronously);
-        var server = new PageServer(
+        var server = new WebUiServer(
             settings, cluster.Routes, log, TimeProvider.System,
             (isTrouble, text) => said.TrySetResult((isTrouble, text)));
         var (isTrouble, text) = await said.Task;

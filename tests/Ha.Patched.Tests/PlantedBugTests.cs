@@ -40,7 +40,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output) : IDisposable
     public void A_node_that_says_that_it_left_though_a_stop_failed_is_found()
     {
         PlantedBugs.Active = PlantedBug.LeavesAfterFailedStop;
-        var batch = SeedBatch.Run(FaultSchedule.FirstBriefSeed, Seeds, isWanted: FaultSchedule.IsOfDepartures);
+        var batch = SeedBatch.Run(FaultSchedule.FirstBriefSeed, Seeds, isWanted: FaultSchedule.IsShutdownSeed);
         Assert.False(batch.Problems.IsEmpty, $"{batch.Seeds} seeds do not find it");
     }
 

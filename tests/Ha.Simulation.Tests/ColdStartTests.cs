@@ -14,7 +14,7 @@ public sealed class ColdStartTests
     public void A_slow_host_is_waited_for(string? option, bool waits)
     {
         var hosts = Scenario.Hosts(3);
-        using var cluster = new SimulatedCluster(1, hosts, Knobs.Quiet);
+        using var cluster = new SimulatedCluster(1, hosts, Knobs.Default);
         hosts.ToList().ForEach(cluster.Boot);
         Run(cluster, TimeSpan.FromSeconds(30));
         Assert.All(hosts, host => Assert.True(cluster[host].View!.IsActive));

@@ -19,9 +19,9 @@ public sealed class DepartureTests
             var before = Places(cluster);
             var changes = 0;
             cluster.Hosts.ToList().ForEach(each => each.Truth.Changed = () => changes++);
-            var program = host.Program;
+            var program = host.Incarnation;
             cluster.Leave(host.Name, keepsResources: true, TimeSpan.FromSeconds(2));
-            Until(cluster, () => host.Program > program && IsFormed(cluster));
+            Until(cluster, () => host.Incarnation > program && IsFormed(cluster));
             cluster.Scheduler.RunUntil(() => false, s_moment);
             Assert.True(changes == 0 && before == Places(cluster), Story(cluster, 60));
         }
@@ -34,7 +34,7 @@ public sealed class DepartureTests
         var host = cluster.Hosts.First(each => each.Truth.Running.Count > 0);
         var boots = cluster.Hosts.Sum(each => each.Truth.Boots);
         cluster.Leave(host.Name, keepsResources: false, TimeSpan.FromHours(1));
-        Until(cluster, () => host.Running is null);
+        Until(cluster, () => host.Daemon is null);
         Assert.Empty(host.Truth.Running);
         Until(cluster, () => IsServed(cluster));
         cluster.Scheduler.RunUntil(() => false, TimeSpan.FromMinutes(2));
@@ -54,12 +54,12 @@ public sealed class DepartureTests
         var before = Places(cluster);
         foreach (var host in cluster.Hosts.ToList())
         {
-            var program = host.Program;
+            var program = host.Incarnation;
             var began = cluster.Scheduler.Now;
             cluster.Leave(host.Name, keepsResources, TimeSpan.FromMinutes(1));
-            Until(cluster, () => host.Running is null);
+            Until(cluster, () => host.Daemon is null);
             Assert.InRange(cluster.Scheduler.Now - began, TimeSpan.Zero, TimeSpan.FromSeconds(5));
-            Until(cluster, () => host.Program > program && IsFormed(cluster), TimeSpan.FromMinutes(2));
+            Until(cluster, () => host.Incarnation > program && IsFormed(cluster), TimeSpan.FromMinutes(2));
             cluster.Scheduler.RunUntil(() => false, s_moment);
             Assert.Equal(before, Places(cluster));
         }
@@ -86,7 +86,7 @@ public sealed class DepartureTests
         var host = cluster.Hosts.First(each => each.Truth.Running.Contains("database"));
         host.AgentFaults = new AgentFaults { Hanging = ["stop database"] };
         cluster.Leave(host.Name, keepsResources: false, TimeSpan.FromHours(1));
-        Until(cluster, () => host.Running is null, TimeSpan.FromMinutes(10));
+        Until(cluster, () => host.Daemon is null, TimeSpan.FromMinutes(10));
         cluster.Scheduler.RunUntil(() => false, TimeSpan.FromMinutes(2));
         Assert.Equal([host.Name], cluster.World.WhereIs("database"));
         Assert.Equal("", cluster.World.Violation);
@@ -148,7 +148,8 @@ public sealed class DepartureTests
         ((string[])["vip", "server", "database", "queue"]).All(id => cluster.World.CountOf(id) == 1);
 
     private static bool IsFormed(SimulatedCluster cluster) => cluster.Hosts.All(host =>
-        host.View?.Epoch is Ha.Actors.Replication.EpochState.Active active && active.Members.Count == cluster.Hosts.Count());
+        host.View?.Epoch is Ha.Actors.Replication.EpochState.Active active
+            && active.Members.Count == cluster.Hosts.Count());
 
     private static string Places(SimulatedCluster cluster) => string.Join(
         "; ", cluster.Hosts.Select(host => $"{host.Name} {string.Join(' ', host.Truth.Running)}"));
@@ -161,5 +162,5 @@ public sealed class DepartureTests
     }
 
     private static string Story(SimulatedCluster cluster, int lines) =>
-        cluster.Story.Render([.. cluster.Hosts.Select(host => host.Name)], lines);
+        cluster.Timeline.Render([.. cluster.Hosts.Select(host => host.Name)], lines);
 }

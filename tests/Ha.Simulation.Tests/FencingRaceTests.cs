@@ -37,7 +37,7 @@ public sealed class FencingRaceTests
         Assert.True(read.Configuration is not null, string.Join('\n', read.Diagnostics));
         for (var seed = 1; seed <= 20; seed++)
         {
-            var cluster = new SimulatedCluster(seed, ["n1", "n2"], Knobs.Quiet);
+            var cluster = new SimulatedCluster(seed, ["n1", "n2"], Knobs.Default);
             cluster.Boot("n1");
             cluster.Boot("n2");
             Until(cluster, () => cluster.Hosts.All(host =>
@@ -58,7 +58,7 @@ public sealed class FencingRaceTests
         var limit = cluster.Scheduler.Now + TimeSpan.FromMinutes(2);
         while (!isSo())
         {
-            Assert.True(cluster.Scheduler.Now < limit, cluster.Story.Render(["n1", "n2"], 60));
+            Assert.True(cluster.Scheduler.Now < limit, cluster.Timeline.Render(["n1", "n2"], 60));
             cluster.Scheduler.RunFor(TimeSpan.FromMilliseconds(50));
         }
     }

@@ -58,7 +58,7 @@ internal static class Program
             int.Parse(from, null), int.Parse(count, null), life,
             arguments[0] switch
             {
-                "departures" => FaultSchedule.IsOfDepartures,
+                "departures" => FaultSchedule.IsShutdownSeed,
                 "embedded" => seed => Knobs.Of(new SeedStreams(seed).Of("knobs")).IsEmbedded,
                 _ => null,
             });
@@ -73,7 +73,7 @@ internal static class Program
         for (var first = from; first < from + count; first += step)
         {
             var (seeds, used) = (all.Seeds, Environment.CpuUsage.TotalTime);
-            all = all.And(SeedBatch.Run(
+            all = all.Combine(SeedBatch.Run(
                 first, Math.Min(step, from + count - first), mostProblems: 1000,
                 onProblem: run => Console.WriteLine($"seed {run.Seed}: {run.Problem}"), life, default, isWanted));
             var each = (Environment.CpuUsage.TotalTime - used).TotalMilliseconds / Math.Max(1, all.Seeds - seeds);

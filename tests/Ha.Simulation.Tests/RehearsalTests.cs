@@ -86,7 +86,7 @@ public sealed class RehearsalTests(ITestOutputHelper output)
         {
             var (first, second) = (new RehearsalRun(subject, seed), new RehearsalRun(subject, seed));
             Assert.Equal(first.Run(), second.Run());
-            Assert.Equal(first.Story(500), second.Story(500));
+            Assert.Equal(first.RenderTimeline(500), second.RenderTimeline(500));
             Assert.Equal(first.Spans, second.Spans);
         }
     }

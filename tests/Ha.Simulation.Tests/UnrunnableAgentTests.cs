@@ -20,7 +20,7 @@ public sealed class UnrunnableAgentTests
         }
         """;
 
-    private readonly SimulatedCluster _cluster = new(7, ["n1", "n2", "n3"], Knobs.Quiet);
+    private readonly SimulatedCluster _cluster = new(7, ["n1", "n2", "n3"], Knobs.Default);
 
     [Fact]
     public void Where_it_never_started_anything_nobody_is_fenced()
@@ -44,8 +44,8 @@ public sealed class UnrunnableAgentTests
         Until(() => _cluster.Hosts.Any(host => host.Truth.Running.Contains("backup")));
         var first = _cluster.Hosts.Single(host => host.Truth.Running.Contains("backup"));
         first.AgentFaults = new AgentFaults { Unrunnable = ["backup"] };
-        _cluster.KillProgram(first.Name);
-        _cluster.StartProgram(first.Name);
+        _cluster.KillDaemon(first.Name);
+        _cluster.StartDaemon(first.Name);
         _cluster.Scheduler.RunFor(TimeSpan.FromMinutes(10));
         Assert.Equal(
             string.Join(", ", _cluster.Hosts.Select(host => $"{host.Name} {(host == first ? 2 : 1)}")), Boots());
@@ -70,7 +70,7 @@ public sealed class UnrunnableAgentTests
         var limit = _cluster.Scheduler.Now + TimeSpan.FromMinutes(5);
         while (!isSo())
         {
-            Assert.True(_cluster.Scheduler.Now < limit, _cluster.Story.Render(["n1", "n2", "n3"], 60));
+            Assert.True(_cluster.Scheduler.Now < limit, _cluster.Timeline.Render(["n1", "n2", "n3"], 60));
             _cluster.Scheduler.RunFor(TimeSpan.FromMilliseconds(100));
         }
     }

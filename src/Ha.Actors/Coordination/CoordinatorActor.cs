@@ -23,7 +23,7 @@ namespace Ha.Actors.Coordination;
 /// commit index before it is committed. The resulting changes are restricted to the current epoch, so they follow that
 /// entry in the log or are dropped. Otherwise a start could be committed without the stop that it depends on.</para>
 /// <para>Fencing is never requested from an uncommitted entry; see
-/// <see cref="CoordinatorMachine.MayStandBehind"/>.</para>
+/// <see cref="CoordinatorRules.MayFollowUncommitted"/>.</para>
 /// <para>A change that fails or has an unknown outcome triggers a new plan, and a timer covers decisions that depend on
 /// time. Otherwise the cluster could stay idle with work left to do.</para>
 /// </remarks>
@@ -33,7 +33,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
 
     /// <summary>The minimum time between the end of one plan and the start of the next. Results that arrive in a burst,
     /// such as those of the initial probes, are then handled by a single plan.</summary>
-    private static readonly TimeSpan s_rest = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan s_minPlanInterval = TimeSpan.FromMilliseconds(2);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private ReplicaView? _view;
@@ -41,26 +41,26 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
     private bool _isDirty;
     /// <summary>The number of proposed changes without an answer. Invariant: it is never negative, and a new plan is
     /// made only while it is zero.</summary>
-    private int _underWay;
+    private int _inFlight;
     private long _requests;
     private long _transition;
     private bool _isSettled;
 
     // True if the last batch started everything that was ready. Committing those intents then needs no new plan; only
     // their results do.
-    private bool _isWaiting;
+    private bool _awaitsResults;
     /// <summary>Tracks clone notifications across plans. It is reset when this node is not the coordinator.</summary>
-    private NoticeMemory _notices = NoticeMemory.Empty;
+    private NotifyTracker _notifications = NotifyTracker.Empty;
 
     // The last entry that was planned for before it was committed. Its commit needs no second plan.
-    private (long Epoch, long Index) _foreseen;
+    private (long Epoch, long Index) _plannedAhead;
     /// <summary>True while the replica holds back entries until this actor has planned.</summary>
     private bool _isWaitedFor;
     /// <summary>The cluster time at which the plan may change without any event; null if there is no such
     /// time.</summary>
     private long? _recheckAt;
-    private TimeSpan _restsUntil;
-    private bool _isResting;
+    private TimeSpan _nextPlanAt;
+    private bool _isThrottled;
     /// <summary>Caches the last plan with its CIB and time.</summary>
     private (Cib Cib, long At, Plan Plan)? _planned;
 
@@ -68,43 +68,44 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <inheritdoc/>
-    protected override void PreStart() => replica.Tell(new ReplicaMessage.Subscribe { Foresees = true });
+    protected override void PreStart() => replica.Tell(new ReplicaMessage.Subscribe { PlansAhead = true });
 
     /// <inheritdoc/>
     protected override void OnReceive(object message)
     {
         switch (message)
         {
-            case ReplicaEvent.Moved moved:
+            case ReplicaEvent.StateChanged moved:
                 _isDirty |= moved.View.Epoch != _view?.Epoch || moved.Changes.IsEmpty
                     || moved.Changes.Any(committed =>
-                        (committed.Epoch, committed.Index) != _foreseen && IsNews(committed.Change, moved.View.Cib));
+                        (committed.Epoch, committed.Index) != _plannedAhead && NeedsReplan(
+                            committed.Change, moved.View.Cib));
                 _view = moved.View;
                 break;
-            case ReplicaEvent.Foreseen foreseen:
+            case ReplicaEvent.UncommittedEntry foreseen:
                 _isWaitedFor = foreseen.IsWaitedFor;
-                Foresee(foreseen);
-                LetEntriesGo();
+                PlanAhead(foreseen);
+                ReleaseHeldEntries();
                 return;
             case ChangeAnswer answered:
-                _underWay--;
-                Must.Hold(_underWay >= 0);
+                _inFlight--;
+                Must.Hold(_inFlight >= 0);
                 if (answered.Outcome is ChangeOutcome.Fail fail)
                 {
                     // The refused change may have contained notifications that are recorded as sent, so reset the
                     // tracking.
                     _log.Debug($"a change was refused: {fail.Reason}");
-                    _notices = NoticeMemory.Empty;
+                    _notifications = NotifyTracker.Empty;
                 }
 
-                _isDirty |= !_isWaiting || answered.Outcome is not ChangeOutcome.Ok;
+                _isDirty |= !_awaitsResults || answered.Outcome is not ChangeOutcome.Ok;
                 break;
             case Tick:
                 _isDirty |= _recheckAt is { } at && Now >= at;
                 TickWhenDue();
                 break;
-            case Rested:
-                _isResting = false;
+            case ThrottleElapsed:
+                _isThrottled = false;
                 break;
             case ReplicaEvent.NeedsFencing:
                 return;
@@ -113,18 +114,18 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
                 return;
         }
 
-        Act();
+        PlanIfDirty();
     }
 
     // Returns true if a change could make another action ready. That excludes the intents that this actor just
     // proposed, alert progress, and a negative probe while other probes of the resource are pending, because anything
     // that waits for one probe waits for all.
-    private bool IsNews(CibChange change, Cib cib) => change switch
+    private bool NeedsReplan(CibChange change, Cib cib) => change switch
     {
-        CibChange.RecordIntent => !_isWaiting,
+        CibChange.RecordIntent => !_awaitsResults,
         CibChange.SetAttribute { Name: CibChange.AlertsTold } => false,
         CibChange.RecordResult result => _planned is not { Plan.Graph.HasLimits: false }
-            || !CoordinatorMachine.IsOneLookOfSeveral(result, cib),
+            || !CoordinatorRules.AwaitsOtherProbes(result, cib),
         _ => true,
     };
 
@@ -132,42 +133,42 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
 
     /// <summary>Plans and proposes the ready actions if the state has changed and no earlier batch is in
     /// flight.</summary>
-    private void Act()
+    private void PlanIfDirty()
     {
         if (_view is not { IsCoordinator: true })
         {
-            _notices = NoticeMemory.Empty;
+            _notifications = NotifyTracker.Empty;
             _recheckAt = null;
         }
 
-        if (!_isDirty || _underWay > 0 || _view is not { IsCoordinator: true } view)
+        if (!_isDirty || _inFlight > 0 || _view is not { IsCoordinator: true } view)
         {
             return;
         }
 
-        if (Context.Now < _restsUntil)
+        if (Context.Now < _nextPlanAt)
         {
-            if (!_isResting)
+            if (!_isThrottled)
             {
-                _isResting = true;
-                Timers.After("rest", new Rested(), _restsUntil - Context.Now);
+                _isThrottled = true;
+                Timers.After("rest", new ThrottleElapsed(), _nextPlanAt - Context.Now);
             }
 
             return;
         }
 
         _isDirty = false;
-        var (plan, notices) = (PlanOf(view.Cib, Now), _notices);
-        CarryOut(view, plan, ChangesOf(view, plan, ref notices), notices, onlyIn: 0);
+        var (plan, notices) = (PlanOf(view.Cib, Now), _notifications);
+        ProposeChanges(view, plan, ChangesOf(view, plan, ref notices), notices, onlyIn: 0);
     }
 
     // Plans for an operation result, fencing result or administrator request before it is committed. The resulting
     // changes follow it in the log in the same epoch or are dropped, so any log that holds them also holds that entry.
-    private void Foresee(ReplicaEvent.Foreseen foreseen)
+    private void PlanAhead(ReplicaEvent.UncommittedEntry foreseen)
     {
         // Plan ahead only if the entry is the sole difference from the state that was last planned.
-        if (_isDirty || _underWay > 0 || Context.Now < _restsUntil
-            || !CoordinatorMachine.IsPlannedAhead(foreseen.Change)
+        if (_isDirty || _inFlight > 0 || Context.Now < _nextPlanAt
+            || !CoordinatorRules.IsPlannedAhead(foreseen.Change)
             || _view is not { IsCoordinator: true, Epoch: EpochState.Active epoch } view
             || view.CommitIndex != foreseen.Index - 1)
         {
@@ -175,56 +176,56 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
         }
 
         var applied = CibChanges.Apply(view.Cib, foreseen.Change);
-        if (applied.IsRefused || !IsNews(foreseen.Change, applied.Cib))
+        if (applied.IsRefused || !NeedsReplan(foreseen.Change, applied.Cib))
         {
             return;
         }
 
         var next = view with { Cib = applied.Cib, CommitIndex = foreseen.Index };
-        var (plan, notices) = (PlanOf(next.Cib, Now), _notices);
+        var (plan, notices) = (PlanOf(next.Cib, Now), _notifications);
         var changes = ChangesOf(next, plan, ref notices);
-        if (CoordinatorMachine.MayStandBehind(changes))
+        if (CoordinatorRules.MayFollowUncommitted(changes))
         {
-            _foreseen = (epoch.Number, foreseen.Index);
-            CarryOut(next, plan, changes, notices, epoch.Number);
+            _plannedAhead = (epoch.Number, foreseen.Index);
+            ProposeChanges(next, plan, changes, notices, epoch.Number);
         }
     }
 
-    private ValueList<CibChange> ChangesOf(ReplicaView view, Plan plan, ref NoticeMemory notices) => TransitionMachine
+    private ValueList<CibChange> ChangesOf(ReplicaView view, Plan plan, ref NotifyTracker notices) => TransitionMachine
         .Next(plan, view.Cib, $"T{TransitionNumber(view)}", view.CommitIndex, view.Self, Now, ref notices)
         .Concat(Reassignments(view))
-        .Concat(CoordinatorMachine.EndedMoves(plan, view.Cib, Now))
+        .Concat(CoordinatorRules.EndedMoves(plan, view.Cib, Now))
         .ToValueList();
 
-    private void CarryOut(
-        ReplicaView view, Plan plan, ValueList<CibChange> changes, NoticeMemory notices, long onlyIn)
+    private void ProposeChanges(
+        ReplicaView view, Plan plan, ValueList<CibChange> changes, NotifyTracker notices, long onlyIn)
     {
-        Must.Hold(_underWay == 0 && view.IsCoordinator);
-        Must.Hold(onlyIn == 0 || CoordinatorMachine.MayStandBehind(changes));
-        _notices = notices;
-        _restsUntil = Context.Now + s_rest;
+        Must.Hold(_inFlight == 0 && view.IsCoordinator);
+        Must.Hold(onlyIn == 0 || CoordinatorRules.MayFollowUncommitted(changes));
+        _notifications = notices;
+        _nextPlanAt = Context.Now + s_minPlanInterval;
         _recheckAt = Earliest(plan.Graph.RecheckAt, plan.Graph.Actions
             .Where(action => action.Kind == ActionKind.Fence)
             .Select(action => FencingNodes.RetryAt(view.Cib, action.Node, Now))
-            .Concat(CoordinatorMachine.MoveLimits(view.Cib, Now)));
+            .Concat(CoordinatorRules.MoveDeadlines(view.Cib, Now)));
         TickWhenDue();
-        _isWaiting = changes is [CibChange.RecordIntent] && !plan.Graph.HasLimits && _notices.IsEmpty
+        _awaitsResults = changes is [CibChange.RecordIntent] && !plan.Graph.HasLimits && _notifications.IsEmpty
             && !plan.Graph.Actions.Any(action => action.Task == OperationName.Notify);
         foreach (var change in changes)
         {
-            _underWay++;
+            _inFlight++;
             replica.Tell(new ReplicaMessage.Propose(
                 $"{incarnation}-c{_requests++}", view.Self, change, s_changeDeadline)
             {
-                OnlyIn = onlyIn,
+                OnlyInEpoch = onlyIn,
             });
         }
 
-        LetEntriesGo();
-        Say(plan, view, changes.Count);
+        ReleaseHeldEntries();
+        LogPlan(plan, view, changes.Count);
     }
 
-    private void LetEntriesGo()
+    private void ReleaseHeldEntries()
     {
         if (_isWaitedFor)
         {
@@ -249,7 +250,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
 
     private Plan PlanOf(Cib cib, long now)
     {
-        var plan = _planned is { } known && CoordinatorMachine.StillHolds(known.Plan, known.At, now)
+        var plan = _planned is { } known && CoordinatorRules.IsStillValid(known.Plan, known.At, now)
             && PolicyEngine.IsAlike(known.Cib, cib)
                 ? known.Plan
                 : PolicyEngine.Plan(cib, now, withReasons: false);
@@ -257,7 +258,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
         return plan;
     }
 
-    private void Say(Plan plan, ReplicaView view, int changes)
+    private void LogPlan(Plan plan, ReplicaView view, int changes)
     {
         var isSettled = plan.IsSettled && changes == 0;
         if (isSettled != _isSettled)
@@ -297,7 +298,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
             .Where(record => record.State == FencingState.Pending
                 && (record.Executor == record.Target
                     || view.Cib.Status.Find(record.Executor) is not { IsMember: true, IsProcessUp: true }))
-            .Select(record => (record, executor: FencingNodes.For(view.Cib, record.Target, view.Self, Now)))
+            .Select(record => (record, executor: FencingNodes.ChooseExecutor(view.Cib, record.Target, view.Self, Now)))
             .Where(pair => pair.executor != pair.record.Executor)
             .Select(pair => new CibChange.AssignFencing(pair.record.Id, pair.executor));
 
@@ -309,5 +310,5 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
 
     private sealed record Tick;
 
-    private sealed record Rested;
+    private sealed record ThrottleElapsed;
 }

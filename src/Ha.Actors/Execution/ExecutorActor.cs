@@ -57,20 +57,20 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private readonly Dictionary<string, PendingResult> _results = new(StringComparer.Ordinal);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _replica;
-    private readonly NodeHands _hands;
+    private readonly NodePorts _ports;
     private readonly string _self;
     private readonly RecurringOperations _recurring;
     private ReplicaView? _view;
     /// <summary>The private CIB that this node plans from while it stops resources on its own; otherwise null.
     /// Invariant: it is never replicated, and discarding it increments <see cref="_generation"/>.</summary>
-    private Cib? _alone;
+    private Cib? _localCib;
     /// <summary>The local CIB for which this node has already reported that it runs no resources.</summary>
-    private Cib? _vouchedFor;
-    private (Cib? Alone, long At, bool WasBusy) _stoppedOf;
+    private Cib? _reportedEmptyFor;
+    private (Cib? Alone, long At, bool WasBusy) _lastStopPlan;
     /// <summary>The reason why this node must stop all resources; empty normally. Invariant: no intent is accepted
     /// while it is set.</summary>
     private string _stopReason = "";
-    private Departure? _departure;
+    private LeaveProgress? _leave;
     /// <summary>The epoch for which this node has proposed its report; 0 forces a new report.</summary>
     private long _reportedEpoch;
     private string _reportId = "";
@@ -78,14 +78,14 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private long _serial;
     private bool _wasActive;
     private bool _isTicking;
-    private bool _saidStopped;
+    private bool _hasPublishedStopped;
 
     /// <summary>Creates an idle executor.</summary>
-    public ExecutorActor(IActorRef replica, NodeHands hands)
+    public ExecutorActor(IActorRef replica, NodePorts ports)
     {
         _replica = replica;
-        _hands = hands;
-        _self = hands.Config.Self;
+        _ports = ports;
+        _self = ports.Config.Self;
         _recurring = new RecurringOperations(Timers);
     }
 
@@ -94,7 +94,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 
     /// <summary>The incarnation that this node reports: the daemon's ID and a counter that increases whenever the node
     /// has acted without recording it in the log.</summary>
-    private string Incarnation => $"{_hands.Config.Incarnation}.{_generation}";
+    private string Incarnation => $"{_ports.Config.Incarnation}.{_generation}";
 
     private long Now => _view?.Seconds(Context.Now, Context.WallClock) ?? Context.WallClock.ToUnixTimeSeconds();
 
@@ -106,16 +106,16 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case ReplicaEvent.Moved moved:
-                Follow(moved);
+            case ReplicaEvent.StateChanged moved:
+                OnCommitted(moved);
                 break;
             case ExecutorMessage.StopEverything stop:
                 _stopReason = stop.Reason;
                 _log.Warning($"stopping everything: {stop.Reason}");
-                StopAlone();
+                StopLocally();
                 break;
-            case ExecutorMessage.Leave leave when _departure is null || leave.KeepsResources:
-                _departure = new Departure(new LeaveOrder(leave.KeepsResources, leave.Timeout, Context.Now));
+            case ExecutorMessage.Leave leave when _leave is null || leave.KeepsResources:
+                _leave = new LeaveProgress(new LeaveRequest(leave.KeepsResources, leave.Timeout, Context.Now));
                 break;
             case ExecutorMessage.Ended ended:
                 Finish(ended.OperationId, ended.Result);
@@ -123,15 +123,15 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             case ExecutorMessage.Due due:
                 Repeat(due.Key);
                 break;
-            case ExecutorMessage.LookAgain look:
-                LookAgain(look.ResourceId);
+            case ExecutorMessage.MonitorNow look:
+                MonitorNow(look.ResourceId);
                 break;
             case ChangeAnswer answer:
                 OnAnswer(answer);
                 break;
             case ExecutorMessage.Tick:
                 _isTicking = false;
-                StopAlone();
+                StopLocally();
                 Report();
                 break;
             case ExecutorMessage.Leave or ReplicaEvent.NeedsFencing:
@@ -141,7 +141,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 break;
         }
 
-        GoOnLeaving();
+        ContinueLeave();
         TickSoon();
     }
 
@@ -150,7 +150,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         switch (answer.Asked.Change)
         {
             case CibChange.RecordResult result:
-                Settle(result.Entry.TransitionKey, answer.Outcome);
+                OnResultAnswer(result.Entry.TransitionKey, answer.Outcome);
                 break;
             case CibChange.ReportNode:
                 if (answer.Outcome is not ChangeOutcome.Ok && answer.Asked.RequestId == _reportId)
@@ -159,7 +159,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 }
 
                 break;
-            case var change when _departure?.Answered(change is CibChange.LeaveNode, answer.Outcome) is true:
+            case var change when _leave?.OnAnswer(change is CibChange.LeaveNode, answer.Outcome) is true:
                 Context.System.EventStream.Publish(new NodeEnding(IsClean: true, ""));
                 break;
             case var _ when answer.Outcome is ChangeOutcome.Fail:
@@ -174,7 +174,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private void TickSoon()
     {
         var isQuiet = _view is { Epoch: EpochState.Active active } && _reportedEpoch == active.Number
-            && _stopReason.Length == 0 && _departure is null or { IsOver: true };
+            && _stopReason.Length == 0 && _leave is null or { IsOver: true };
         if (!_isTicking && !isQuiet)
         {
             _isTicking = true;
@@ -182,12 +182,12 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         }
     }
 
-    private void Follow(ReplicaEvent.Moved moved)
+    private void OnCommitted(ReplicaEvent.StateChanged moved)
     {
         _view = moved.View;
         if (moved.View.Epoch is not EpochState.Active active)
         {
-            StopAlone();
+            StopLocally();
             return;
         }
 
@@ -199,34 +199,34 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             _stopReason = "";
         }
 
-        if (_alone is not null)
+        if (_localCib is not null)
         {
             // The stops that this node ran on its own are not in the log. Report a new incarnation, so that all
             // resources are probed again.
-            _alone = null;
+            _localCib = null;
             _generation++;
             _results.Clear();
             _recurring.Cancel(_ => true);
         }
 
-        DropOld(active.Number);
+        DropStaleQueued(active.Number);
         foreach (var committed in moved.Changes.Where(committed => committed.Refusal.Length == 0))
         {
-            Obey(committed, active.Number);
+            ApplyCommitted(committed, active.Number);
         }
 
         DropUnmanaged(moved.View.Cib);
         Report();
     }
 
-    private void Obey(CommittedChange committed, long epoch)
+    private void ApplyCommitted(CommittedChange committed, long epoch)
     {
         switch (committed.Change)
         {
             // The epoch check matters: entries of earlier epochs are also committed when this epoch starts, and their
             // intents are out of date.
             case CibChange.RecordIntent intent when committed.Epoch == epoch && _stopReason.Length == 0
-                && _departure is not { IsClosed: true }:
+                && _leave is not { IsClosed: true }:
                 var own = intent.Operations.Where(operation => operation.Node == _self).ToList();
                 var isAwaited = own.Exists(operation => operation.Entry.Operation != OperationName.Monitor);
                 own.ForEach(operation => Begin(operation, isAwaited));
@@ -248,7 +248,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 
     // Drops queued operations of earlier epochs, except stop, demote and monitor. The coordinator no longer expects
     // them to run.
-    private void DropOld(long epoch)
+    private void DropStaleQueued(long epoch)
     {
         foreach (var (resource, queue) in _queued
             .Where(pair => pair.Value.Any(queued => !queued.MayRunIn(epoch))).ToList())
@@ -264,7 +264,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     {
         bool IsVoid(QueuedOperation queued) => queued.Epoch > 0
             && queued.Intent.Entry.Operation != OperationName.Monitor
-            && HandsOffChecks.IsUnmanaged(cib, queued.Intent.ResourceId, _self);
+            && MaintenanceRules.IsUnmanaged(cib, queued.Intent.ResourceId, _self);
         foreach (var (resource, queue) in _queued.Where(pair => pair.Value.Any(IsVoid)).ToList())
         {
             _queued[resource] = new Queue<QueuedOperation>(queue.Where(queued => !IsVoid(queued)));
@@ -277,7 +277,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private void Report()
     {
         if (_view is not { Epoch: EpochState.Active active } || _reportedEpoch == active.Number
-            || _departure is { IsClosed: true })
+            || _leave is { IsClosed: true })
         {
             return;
         }
@@ -362,11 +362,11 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             Meta = intent.Meta,
             Node = _self,
             IntendedAt = intent.Entry.Interval > TimeSpan.Zero
-                ? 0 : ResultMachine.IntendedAt(_view?.Cib, _self, intent.ResourceId, intent.Id),
-            Expected = ResultMachine.Expected(intent.Entry),
+                ? 0 : ResultRules.IntendedAt(_view?.Cib, _self, intent.ResourceId, intent.Id),
+            Expected = ResultRules.Expected(intent.Entry),
         };
         Context.Run(
-            () => _hands.Agents.Run(request, _hands.End),
+            () => _ports.Agents.Run(request, _ports.End),
             result => new ExecutorMessage.Ended(intent.Id, result),
             fault => new ExecutorMessage.Ended(
                 intent.Id, new AgentResult(OperationStatus.Error, 1, fault.Message, TimeSpan.Zero)));
@@ -381,29 +381,29 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 
         var isFatal = !_view!.Cib.Configuration.Properties.SelectMany(set => set.Values).Any(pair =>
             pair.Name == "start-failure-is-fatal" && BooleanText.IsFalse(pair.Value));
-        var change = ResultMachine.Record(intent, result, _self, isFatal, Now);
-        if (_alone is not null)
+        var change = ResultRules.Record(intent, result, _self, isFatal, Now);
+        if (_localCib is not null)
         {
-            _alone = CibChanges.Apply(_alone, change).Cib;
+            _localCib = CibChanges.Apply(_localCib, change).Cib;
         }
 
         if (intent.Entry.Interval > TimeSpan.Zero)
         {
-            Note(intent, change);
+            OnRecurringResult(intent, change);
         }
         else
         {
             _log.Info(
                 $"{intent.Entry.Operation} of {intent.ResourceId}: exit code {result.ExitCode}"
                 + $"{(result.ExitReason.Length > 0 ? $" ({result.ExitReason})" : "")} after {result.Took.TotalMilliseconds:0} ms");
-            Keep(intent, change);
+            SubmitResult(intent, change);
         }
 
         RunNext(intent.ResourceId);
-        StopAlone();
+        StopLocally();
     }
 
-    private void Keep(OperationIntent intent, CibChange.RecordResult change)
+    private void SubmitResult(OperationIntent intent, CibChange.RecordResult change)
     {
         var result = new PendingResult(intent, change);
         _results[intent.Id] = result;
@@ -422,7 +422,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 
     /// <summary>Forgets a result once it is committed or definitely rejected, and otherwise proposes it
     /// again.</summary>
-    private void Settle(string operationId, ChangeOutcome outcome)
+    private void OnResultAnswer(string operationId, ChangeOutcome outcome)
     {
         if (outcome is ChangeOutcome.Ok
             || (outcome is ChangeOutcome.Fail { IsLate: false } && _view is { IsActive: true }))
@@ -445,7 +445,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         }
     }
 
-    private void LookAgain(string resourceId)
+    private void MonitorNow(string resourceId)
     {
         foreach (var recurring in _recurring.All.Where(
             one => InstanceId.ResourceOf(one.Intent.ResourceId) == resourceId))
@@ -460,28 +460,28 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     }
 
     // Records the result of a recurring monitor if it differs from the previous one, and schedules the next run.
-    private void Note(OperationIntent intent, CibChange.RecordResult change)
+    private void OnRecurringResult(OperationIntent intent, CibChange.RecordResult change)
     {
         if (_recurring.Of(intent) is not { } recurring)
         {
             // The monitor was canceled while it ran, possibly because the cluster is already recovering from this
             // failure. Record the failure anyway, so that it is counted.
-            if (!_recurring.IsUnheard(intent) && change.Failure is not null && _alone is null
+            if (!_recurring.ShouldDiscard(intent) && change.Failure is not null && _localCib is null
                 && _view is { IsActive: true })
             {
-                Keep(intent, change with { IsLate = true });
+                SubmitResult(intent, change with { IsLate = true });
             }
 
             return;
         }
 
-        if (!ResultMachine.IsSame(recurring.Last, change.Entry))
+        if (!ResultRules.IsSame(recurring.Last, change.Entry))
         {
             recurring.Last = change.Entry;
             _log.Info(
                 $"{intent.Entry.Operation} of {intent.ResourceId}: exit code {change.Entry.ExitCode}"
                 + (change.Entry.ExitReason.Length > 0 ? $" ({change.Entry.ExitReason})" : ""));
-            Keep(intent, change);
+            SubmitResult(intent, change);
         }
 
         _recurring.RunAfter(intent, recurring.IsOutdated ? TimeSpan.Zero : intent.Entry.Interval);

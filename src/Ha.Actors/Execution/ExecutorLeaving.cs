@@ -11,28 +11,28 @@ namespace Ha.Actors.Execution;
 /// no active epoch.</summary>
 public sealed partial class ExecutorActor
 {
-    private void GoOnLeaving()
+    private void ContinueLeave()
     {
-        if (_departure is null || _view is not { } view || _stopReason is not ("" or LeavingReason))
+        if (_leave is null || _view is not { } view || _stopReason is not ("" or LeavingReason))
         {
             return;
         }
 
         var isBusy = _running.Values.Any(running => running.Entry.Operation != OperationName.Monitor)
-            || (view.IsActive && (_results.Count > 0 || _hands.IsTelling()));
-        switch (_departure.Next(new LeaveSituation(view, _alone, isBusy, default, Context.Now, Now)))
+            || (view.IsActive && (_results.Count > 0 || _ports.IsSendingAlerts()));
+        switch (_leave.Next(new LeaveInputs(view, _localCib, isBusy, default, Context.Now, Now)))
         {
-            case LeaveStep.SayStopping:
+            case LeaveStep.RequestShutdown:
                 Ask(new CibChange.SetAttribute(
                     _self, LeaveMachine.Attribute, Now.ToString(CultureInfo.InvariantCulture), IsPermanent: false,
                     "the node is stopping"));
                 break;
-            case LeaveStep.StopAlone:
+            case LeaveStep.StopLocally:
                 _stopReason = LeavingReason;
-                StopAlone();
+                StopLocally();
                 break;
-            case LeaveStep.SayGone:
-                Must.Hold(_departure.IsClosed);
+            case LeaveStep.ProposeLeave:
+                Must.Hold(_leave.IsClosed);
                 _recurring.Cancel(_ => true);
                 _queued.Clear();
                 Ask(new CibChange.LeaveNode(_self, Now));
@@ -48,19 +48,19 @@ public sealed partial class ExecutorActor
 
     /// <summary>Stops resources without the cluster if quorum loss or a stop request requires it. The stops are planned
     /// from a private copy of the CIB.</summary>
-    private void StopAlone()
+    private void StopLocally()
     {
-        if (_view is null || !MustStopAlone(_view))
+        if (_view is null || !MustStopLocally(_view))
         {
             return;
         }
 
-        if (_alone is null)
+        if (_localCib is null)
         {
             _log.Warning(_stopReason.Length > 0
                 ? "stops what runs here"
                 : "no quorum: stops what runs here, as no-quorum-policy says");
-            _alone = LocalStopMachine.AloneWithoutQuorum(
+            _localCib = LocalStopRules.AloneWithoutQuorum(
                 _view.Cib, _self, _stopReason.Length > 0, _results.Values.Select(result => result.Change));
             _queued.Clear();
             _recurring.Cancel(_ => true);
@@ -68,26 +68,26 @@ public sealed partial class ExecutorActor
 
         // Skip planning if the state and the time are unchanged: the plan would contain the same stops, which are
         // already running.
-        if (ReferenceEquals(_alone, _stoppedOf.Alone) && _stoppedOf.At == Now && !_stoppedOf.WasBusy)
+        if (ReferenceEquals(_localCib, _lastStopPlan.Alone) && _lastStopPlan.At == Now && !_lastStopPlan.WasBusy)
         {
             return;
         }
 
-        _stoppedOf = (_alone, Now, _running.Count > 0);
-        var stops = LocalStopMachine.Stops(_alone, _self, ++_serial, Now);
-        if (stops.IsEmpty && _running.Count == 0 && _stopReason is not ("" or LeavingReason) && !_saidStopped)
+        _lastStopPlan = (_localCib, Now, _running.Count > 0);
+        var stops = LocalStopRules.Stops(_localCib, _self, ++_serial, Now);
+        if (stops.IsEmpty && _running.Count == 0 && _stopReason is not ("" or LeavingReason) && !_hasPublishedStopped)
         {
-            _saidStopped = true;
+            _hasPublishedStopped = true;
             Context.System.EventStream.Publish(
-                new EverythingStopped(_stopReason, LeaveMachine.Remaining(_alone, _self).ToValueList()));
+                new EverythingStopped(_stopReason, LeaveMachine.Remaining(_localCib, _self).ToValueList()));
         }
 
         // Once nothing runs here, report that to the replica. If the log cannot be written, the peers can then continue
         // without fencing this node.
-        if (stops.IsEmpty && _running.Count == 0 && _wasActive && !ReferenceEquals(_vouchedFor, _alone)
-            && LeaveMachine.IsSurelyEmpty(_alone, _self, Now))
+        if (stops.IsEmpty && _running.Count == 0 && _wasActive && !ReferenceEquals(_reportedEmptyFor, _localCib)
+            && LeaveMachine.IsKnownEmpty(_localCib, _self, Now))
         {
-            _vouchedFor = _alone;
+            _reportedEmptyFor = _localCib;
             _replica.Tell(new ReplicaMessage.FenceBasisConfirmed(_self));
         }
 
@@ -101,21 +101,21 @@ public sealed partial class ExecutorActor
         }
     }
 
-    private bool MustStopAlone(ReplicaView view)
+    private bool MustStopLocally(ReplicaView view)
     {
         if (_stopReason.Length > 0)
         {
             return true;
         }
 
-        if (view.Epoch is not EpochState.Inactive inactive || !LocalStopMachine.MustStop(view.Cib))
+        if (view.Epoch is not EpochState.Inactive inactive || !LocalStopRules.MustStop(view.Cib))
         {
             return false;
         }
 
         return inactive.IsQuorate
             ? _wasActive && Context.Now - inactive.Since
-                > (LocalStopMachine.MayOthersGoOn(view.Cib, view.Hosts) ? s_unsafeFormationLimit : s_formationLimit)
+                > (LocalStopRules.MayOthersTakeOver(view.Cib, view.Hosts) ? s_unsafeFormationLimit : s_formationLimit)
             : _wasActive || Context.Now > s_startGrace;
     }
 }

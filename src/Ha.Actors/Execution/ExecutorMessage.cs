@@ -22,7 +22,7 @@ public abstract record ExecutorMessage
 
     /// <summary>Runs a resource's recurring monitors immediately, after an event such as the exit of its
     /// process.</summary>
-    public sealed record LookAgain(string ResourceId) : ExecutorMessage;
+    public sealed record MonitorNow(string ResourceId) : ExecutorMessage;
 
     internal sealed record Ended(string OperationId, AgentResult Result) : ExecutorMessage;
 

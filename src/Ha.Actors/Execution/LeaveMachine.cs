@@ -9,7 +9,7 @@ namespace Ha.Actors.Execution;
 /// away first.</param>
 /// <param name="Timeout">How long the shutdown may wait while no operation is in progress.</param>
 /// <param name="At">The time of the request, on the actors' monotonic clock.</param>
-public sealed record LeaveOrder(bool KeepsResources, TimeSpan Timeout, TimeSpan At);
+public sealed record LeaveRequest(bool KeepsResources, TimeSpan Timeout, TimeSpan At);
 
 /// <summary>The inputs from which the next shutdown step is chosen.</summary>
 /// <param name="View">The committed state on this node.</param>
@@ -19,7 +19,7 @@ public sealed record LeaveOrder(bool KeepsResources, TimeSpan Timeout, TimeSpan 
 /// <param name="BusyAt">The last time at which any operation was in progress, on the monotonic clock.</param>
 /// <param name="Now">The current time on the monotonic clock.</param>
 /// <param name="Seconds">The cluster time in Unix seconds.</param>
-public sealed record LeaveSituation(
+public sealed record LeaveInputs(
     ReplicaView View, Cib? Alone, bool IsBusy, TimeSpan BusyAt, TimeSpan Now, long Seconds);
 
 /// <summary>The next step of a shutdown.</summary>
@@ -33,14 +33,14 @@ public abstract record LeaveStep
     public sealed record Wait : LeaveStep;
 
     /// <summary>Set the shutdown attribute, so that the coordinator moves this node's resources away.</summary>
-    public sealed record SayStopping : LeaveStep;
+    public sealed record RequestShutdown : LeaveStep;
 
     /// <summary>Stop the resources locally, because there is no epoch in which they could be moved.</summary>
-    public sealed record StopAlone : LeaveStep;
+    public sealed record StopLocally : LeaveStep;
 
     /// <summary>Stop accepting operations, and propose the leave, which records that this node runs no
     /// resources.</summary>
-    public sealed record SayGone : LeaveStep;
+    public sealed record ProposeLeave : LeaveStep;
 
     /// <summary>Exit the daemon.</summary>
     /// <param name="IsClean">True if the shutdown completed as requested.</param>
@@ -75,7 +75,7 @@ public static class LeaveMachine
     private static readonly TimeSpan s_epochGrace = TimeSpan.FromSeconds(5);
 
     /// <summary>Returns the next step of the shutdown.</summary>
-    public static LeaveStep Next(LeaveOrder order, LeaveSituation situation)
+    public static LeaveStep Next(LeaveRequest order, LeaveInputs situation)
     {
         var view = situation.View;
         if (order.KeepsResources)
@@ -87,7 +87,7 @@ public static class LeaveMachine
 
         var cib = situation.Alone ?? view.Cib;
         var remaining = Remaining(cib, view.Self);
-        var managed = remaining.Where(id => !HandsOffChecks.IsUnmanaged(cib, id, view.Self)).ToList();
+        var managed = remaining.Where(id => !MaintenanceRules.IsUnmanaged(cib, id, view.Self)).ToList();
         if (situation.IsBusy)
         {
             return new LeaveStep.Wait();
@@ -109,18 +109,18 @@ public static class LeaveMachine
 
         if (situation.Alone is not null && managed.Count == 0)
         {
-            return view.IsActive ? new LeaveStep.SayGone() : new LeaveStep.End(IsClean: true, "");
+            return view.IsActive ? new LeaveStep.ProposeLeave() : new LeaveStep.End(IsClean: true, "");
         }
 
         return view.Epoch switch
         {
             EpochState.Inactive inactive when situation.Alone is null
-                && situation.Now - Latest(order.At, inactive.Since) >= s_epochGrace => new LeaveStep.StopAlone(),
+                && situation.Now - Latest(order.At, inactive.Since) >= s_epochGrace => new LeaveStep.StopLocally(),
             EpochState.Inactive => new LeaveStep.Wait(),
             _ when situation.Alone is not null => new LeaveStep.Wait(),
-            _ when !IsSaid(view) => new LeaveStep.SayStopping(),
+            _ when !IsShutdownRequested(view) => new LeaveStep.RequestShutdown(),
             _ when managed.Count > 0 || HasMoreToDo(view.Cib, view.Self, situation.Seconds) => new LeaveStep.Wait(),
-            _ => new LeaveStep.SayGone(),
+            _ => new LeaveStep.ProposeLeave(),
         };
     }
 
@@ -130,12 +130,12 @@ public static class LeaveMachine
 
     /// <summary>Returns true if a node that is stopping on its own is certain to run nothing: every resource has been
     /// probed and is stopped.</summary>
-    public static bool IsSurelyEmpty(Cib alone, string node, long seconds) =>
+    public static bool IsKnownEmpty(Cib alone, string node, long seconds) =>
         Remaining(alone, node).Count == 0 && !HasMoreToDo(alone, node, seconds);
 
     // Returns true if this node's shutdown attribute is set in the committed CIB. A new incarnation's report clears the
     // attribute, so it must be set after the daemon has joined.
-    private static bool IsSaid(ReplicaView view) => view.Cib.Status.Find(view.Self) is { } state
+    private static bool IsShutdownRequested(ReplicaView view) => view.Cib.Status.Find(view.Self) is { } state
         && state.Attributes.SelectMany(set => set.Values).Any(pair => pair.Name == Attribute && pair.Value is not (null or "0"));
 
     // Returns true if the node has not joined or still has operations planned. A resource that has not been probed may

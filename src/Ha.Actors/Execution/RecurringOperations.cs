@@ -15,7 +15,7 @@ internal sealed class RecurringOperations(ITimerScheduler timers)
     private readonly Dictionary<string, Recurring> _byKey = new(StringComparer.Ordinal);
 
     // The IDs of monitors that were running when their resource was cleaned up. Their results are discarded.
-    private readonly HashSet<string> _unheard = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _discarded = new(StringComparer.Ordinal);
 
     public IReadOnlyCollection<Recurring> All => _byKey.Values;
 
@@ -61,14 +61,14 @@ internal sealed class RecurringOperations(ITimerScheduler timers)
         bool IsForgotten(Recurring recurring) => !known.Any(history =>
             history.ResourceId == recurring.Intent.ResourceId
             && history.Entries.Any(entry => entry.OperationKey == recurring.Intent.Entry.OperationKey));
-        _unheard.UnionWith(_byKey.Values
+        _discarded.UnionWith(_byKey.Values
             .Where(recurring => IsForgotten(recurring) && isRunning(recurring.Intent.Id))
             .Select(recurring => recurring.Intent.Id));
         Cancel(IsForgotten);
     }
 
     /// <summary>Returns true, once, if the result of this canceled monitor must be discarded.</summary>
-    public bool IsUnheard(OperationIntent intent) => _unheard.Remove(intent.Id);
+    public bool ShouldDiscard(OperationIntent intent) => _discarded.Remove(intent.Id);
 }
 
 /// <summary>The state of one recurring monitor.</summary>

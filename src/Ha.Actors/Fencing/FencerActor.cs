@@ -31,7 +31,7 @@ namespace Ha.Actors.Fencing;
 /// <para>A node that is itself the target of a request stops all its resources. Some fence devices leave the node
 /// running, and a lone node has no peer that could fence it.</para>
 /// </remarks>
-public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands hands) : UntypedActor, IWithTimers
+public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts ports) : UntypedActor, IWithTimers
 {
     /// <summary>The stop reason of a node that is about to be fenced.</summary>
     public const string FencedReason = "this node is being fenced";
@@ -43,13 +43,13 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
     private static readonly TimeSpan s_yieldDelay = TimeSpan.FromSeconds(2);
 
     /// <summary>A device is not retried if less than this remains of its timeout.</summary>
-    private static readonly TimeSpan s_shortestTry = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_minRetryTime = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan s_formationRetryInterval = TimeSpan.FromSeconds(5);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly string _self = hands.Config.Self;
-    private readonly string _incarnation = hands.Config.Incarnation;
+    private readonly string _self = ports.Config.Self;
+    private readonly string _incarnation = ports.Config.Incarnation;
     /// <summary>The fencing in progress, by target. Invariant: there is at most one job per target.</summary>
     private readonly Dictionary<string, Work> _work = new(StringComparer.Ordinal);
 
@@ -64,12 +64,12 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
     // The results that are not in the log yet, by request ID. Invariant: a request listed here is not executed again.
     private readonly Dictionary<string, CibChange.RecordFencing> _finished = new(StringComparer.Ordinal);
     /// <summary>The IDs of requests whose result has been proposed and awaits an answer.</summary>
-    private readonly HashSet<string> _onItsWay = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _proposed = new(StringComparer.Ordinal);
     private Absences _absences = Absences.None;
     /// <summary>The nodes that must be fenced before an epoch can form, and whose fencing has not started.</summary>
     private ValueList<string> _needed = [];
     private ReplicaView? _view;
-    private bool _isLeftToSelf;
+    private bool _hasSelfRequest;
     private long _requests;
 
     private long Now => _view?.Seconds(Context.Now, Context.WallClock) ?? Context.WallClock.ToUnixTimeSeconds();
@@ -85,35 +85,35 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
     {
         switch (message)
         {
-            case ReplicaEvent.Moved moved:
-                Follow(moved);
+            case ReplicaEvent.StateChanged moved:
+                OnCommitted(moved);
                 break;
             case ReplicaEvent.NeedsFencing needs:
                 _view = needs.View;
                 _needed = needs.Nodes;
                 BeginNeeded();
                 break;
-            case Again again when _work.TryGetValue(again.Target, out var repeated) && repeated.Id == again.Id:
-                Go(repeated, FencingMachine.Begin(repeated.Progress));
+            case StartJob again when _work.TryGetValue(again.Target, out var repeated) && repeated.Id == again.Id:
+                Advance(repeated, FencingMachine.Begin(repeated.Progress));
                 break;
             case DelayOver over when _work.TryGetValue(over.Target, out var delayed) && delayed.Id == over.Id:
-                Call(delayed);
+                RunDevice(delayed);
                 break;
             case Ended ended:
                 _busy.Remove(ended.Target);
-                Remember(ended);
+                KeepLateResult(ended);
                 if (_work.TryGetValue(ended.Target, out var work) && work.Id == ended.Id)
                 {
-                    Go(work, FencingMachine.After(
+                    Advance(work, FencingMachine.After(
                         work.Progress, ended.Result.Succeeded,
-                        ended.Result.Text, work.Until - Context.Now < s_shortestTry));
+                        ended.Result.Text, work.Until - Context.Now < s_minRetryTime));
                 }
 
                 BeginPending();
                 BeginNeeded();
                 break;
             case ChangeAnswer { Asked.Change: CibChange.RecordFencing done } answered:
-                _onItsWay.Remove(done.RequestId);
+                _proposed.Remove(done.RequestId);
                 if (answered.Outcome is ChangeOutcome.Ok
                     || (answered.Outcome is ChangeOutcome.Fail { IsLate: false } && _view is { IsActive: true }))
                 {
@@ -122,10 +122,10 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
 
                 BeginPending();
                 break;
-            case ReportOver:
+            case ReportWaitOver:
                 BeginPending();
                 break;
-            case Again or DelayOver:
+            case StartJob or DelayOver:
                 break;
             default:
                 Unhandled(message);
@@ -135,7 +135,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
 
     // Keeps the success of a request that was reassigned while its agent ran, in case it returns to this node. The
     // result is still valid then, because a rejoin of the target would have canceled the request.
-    private void Remember(Ended ended)
+    private void KeepLateResult(Ended ended)
     {
         if (_dropped.Remove(ended.Target, out var dropped) && dropped.Id == ended.Id && ended.Result.Succeeded
             && FencingMachine.After(dropped.Progress, succeeded: true, "") is FencingNext.Succeeded done)
@@ -145,7 +145,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
         }
     }
 
-    private void Follow(ReplicaEvent.Moved moved)
+    private void OnCommitted(ReplicaEvent.StateChanged moved)
     {
         _view = moved.View;
         _absences = _absences.After(moved, Context.Now);
@@ -168,19 +168,19 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
                 .ForEach(target => _work.Remove(target));
         }
 
-        DropCalledOff(moved.View.Cib);
+        DropCanceled(moved.View.Cib);
         BeginPending();
 
         if (moved.View.Epoch is EpochState.Active active && (moved.Changes.Any(committed =>
-            committed.Epoch == active.Number && committed.Refusal.Length == 0 && IsAboutSelf(moved.View.Cib,
-                committed.Change)) || IsLeftToSelf(moved.View.Cib)))
+            committed.Epoch == active.Number && committed.Refusal.Length == 0 && TargetsSelf(moved.View.Cib,
+                committed.Change)) || MustFenceSelf(moved.View.Cib)))
         {
             executor.Tell(new ExecutorMessage.StopEverything(FencedReason));
         }
     }
 
     // Drops the jobs whose request is no longer pending or is assigned to another node.
-    private void DropCalledOff(Cib cib)
+    private void DropCanceled(Cib cib)
     {
         foreach (var (target, work) in _work.Where(pair => !pair.Value.IsForEpoch).ToList())
         {
@@ -218,7 +218,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
             // from a new incarnation.
             if (FencingFacts.ReportDueIn(view.Cib, record, Now) is { } wait)
             {
-                After(wait, new ReportOver(record.Target));
+                After(wait, new ReportWaitOver(record.Target));
                 continue;
             }
 
@@ -238,17 +238,17 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
     // Returns true, once, if a pending request names this node as both target and executor, which happens when no other
     // node can fence it. The request may be from any epoch: if it is still pending after this incarnation has joined,
     // it applies to this incarnation.
-    private bool IsLeftToSelf(Cib cib)
+    private bool MustFenceSelf(Cib cib)
     {
-        var isLeft = !_isLeftToSelf && cib.Status.Find(_self) is { } state
+        var isLeft = !_hasSelfRequest && cib.Status.Find(_self) is { } state
             && state.Incarnation.StartsWith($"{_incarnation}.", StringComparison.Ordinal)
             && cib.Status.Fencing.Any(record => record.State == FencingState.Pending && record.Target == _self
                 && record.Executor == _self && record.Action != "on");
-        _isLeftToSelf |= isLeft;
+        _hasSelfRequest |= isLeft;
         return isLeft;
     }
 
-    private bool IsAboutSelf(Cib cib, CibChange change) => change switch
+    private bool TargetsSelf(Cib cib, CibChange change) => change switch
     {
         CibChange.RequestFencing request => request.Record.Target == _self && request.Record.Action != "on",
         CibChange.AssignFencing assign => assign.Executor == _self && cib.Status.Fencing.Any(record =>
@@ -282,12 +282,12 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
     }
 
     private FencingProgress Plan(Cib cib, string target, string action) =>
-        FencingMachine.Plan(cib.Configuration, target, action, FencingFacts.Forbidden(cib, _self, Now));
+        FencingMachine.Plan(cib.Configuration, target, action, FencingFacts.ForbiddenDevices(cib, _self, Now));
 
     // Plans the fencing that an epoch needs, without watchdog devices. Each side of a partition would assume that the
     // other had lost quorum and reset itself, so watchdogs count only within an active epoch.
     private FencingProgress PlanForEpoch(Cib cib, string target) => FencingMachine.Plan(
-        cib.Configuration, target, "reboot", FencingFacts.Forbidden(cib, _self, Now).AddRange(
+        cib.Configuration, target, "reboot", FencingFacts.ForbiddenDevices(cib, _self, Now).AddRange(
             FencingDevices.Attempts(cib.Configuration, target).SelectMany(devices => devices)
                 .Where(FencingDevices.IsWatchdog).Select(device => device.Id)));
 
@@ -295,7 +295,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
     // devices' own delays already differ, the node with fewer resources waits. Device delays are added later.
     private TimeSpan DelayFor(ReplicaView view, string target) =>
         FencingFacts.PriorityDelay(view.Cib, view.LinkMembers, target, Now)
-            ?? (!FencingDevices.AreToldApart(view.Cib.Configuration, _self, target) && Yields(view.Cib, target)
+            ?? (!FencingDevices.DelaysBreakTie(view.Cib.Configuration, _self, target) && Yields(view.Cib, target)
                 ? s_yieldDelay : TimeSpan.Zero);
 
     // Returns true if this node should lose a fence race: it runs fewer resources than the target, or equally many and
@@ -317,15 +317,15 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
         _work[work.Target] = work;
         if (delay == TimeSpan.Zero || work.Progress.Steps.IsEmpty)
         {
-            Go(work, FencingMachine.Begin(work.Progress));
+            Advance(work, FencingMachine.Begin(work.Progress));
             return;
         }
 
         _log.Info($"fencing of {work.Target} waits {delay.TotalSeconds:0.###} s: it may have more to lose");
-        After(delay, new Again(work.Target, work.Id));
+        After(delay, new StartJob(work.Target, work.Id));
     }
 
-    private void Go(Work work, FencingNext next)
+    private void Advance(Work work, FencingNext next)
     {
         switch (next)
         {
@@ -334,7 +334,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
                 _work[work.Target] = going;
                 var delay = step.Progress.Tries == 0
                     ? FencingDevices.DelayOf(
-                        FencingDevices.ParametersOf(step.Step.Device), work.Target, hands.Random.NextDouble())
+                        FencingDevices.ParametersOf(step.Step.Device), work.Target, ports.Random.NextDouble())
                     : TimeSpan.Zero;
                 if (delay > TimeSpan.Zero)
                 {
@@ -342,7 +342,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
                 }
                 else
                 {
-                    Call(going);
+                    RunDevice(going);
                 }
 
                 break;
@@ -357,7 +357,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
         }
     }
 
-    private void Call(Work work)
+    private void RunDevice(Work work)
     {
         var step = work.Progress.Steps[work.Progress.At];
         if (FencingDevices.IsWatchdog(step.Device))
@@ -385,7 +385,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
         };
         _busy.Add(work.Target);
         Context.Run(
-            () => hands.FenceAgents.Run(request, hands.End),
+            () => ports.FenceAgents.Run(request, ports.End),
             result => new Ended(work.Target, work.Id, result),
             fault => new Ended(work.Target, work.Id, new FenceResult(false, fault.Message, "", TimeSpan.Zero)));
     }
@@ -398,10 +398,10 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
                 After(wait.Time, new DelayOver(work.Target, work.Id));
                 break;
             case WatchdogNext.Never never:
-                Go(work, FencingMachine.After(work.Progress, succeeded: false, never.Why, isTimeOver: true));
+                Advance(work, FencingMachine.After(work.Progress, succeeded: false, never.Why, isTimeOver: true));
                 break;
             default:
-                Go(work, FencingMachine.After(work.Progress, succeeded: true, ""));
+                Advance(work, FencingMachine.After(work.Progress, succeeded: true, ""));
                 break;
         }
     }
@@ -425,7 +425,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
             {
                 Progress = PlanForEpoch(_view!.Cib, work.Target),
             };
-            After(s_formationRetryInterval, new Again(work.Target, again.Id));
+            After(s_formationRetryInterval, new StartJob(work.Target, again.Id));
         }
     }
 
@@ -435,7 +435,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
 
     private void Propose(CibChange.RecordFencing change)
     {
-        if (_onItsWay.Add(change.RequestId))
+        if (_proposed.Add(change.RequestId))
         {
             replica.Tell(new ReplicaMessage.Propose(
                 $"{_incarnation}-f{_requests++}", _self, change, s_changeDeadline));
@@ -450,9 +450,9 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodeHands
 
     private sealed record DelayOver(string Target, string Id);
 
-    private sealed record Again(string Target, string Id);
+    private sealed record StartJob(string Target, string Id);
 
-    private sealed record ReportOver(string Target);
+    private sealed record ReportWaitOver(string Target);
 
     private sealed record Ended(string Target, string Id, FenceResult Result);
 }

@@ -10,11 +10,11 @@ namespace Ha.Actors.Fencing;
 public static class FencingNodes
 {
     /// <summary>The backoff after all eligible nodes have failed once. It doubles with each round, up to
-    /// <see cref="GreatestRetry"/>.</summary>
+    /// <see cref="MaxRetry"/>.</summary>
     public static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(2);
 
     /// <summary>The maximum backoff between two rounds of attempts.</summary>
-    public static readonly TimeSpan GreatestRetry = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan MaxRetry = TimeSpan.FromSeconds(60);
 
     /// <summary>Returns the node that should fence the target. It prefers the fewest recent failures, then a node that
     /// monitors a suitable device, then the node that last fenced with such a device, then the coordinator. A target
@@ -23,13 +23,13 @@ public static class FencingNodes
     /// <param name="target">The node to fence.</param>
     /// <param name="self">The name of the coordinator.</param>
     /// <param name="now">The cluster time in Unix seconds.</param>
-    public static string For(Cib cib, string target, string self, long now)
+    public static string ChooseExecutor(Cib cib, string target, string self, long now)
     {
         var devices = DevicesFor(cib, target);
         var failures = Failures(cib, target);
         var last = cib.Status.Fencing.LastOrDefault(record => record.State == FencingState.Succeeded
             && record.Device.Split('+').Any(devices.Contains))?.Executor;
-        return Able(cib, target, now)
+        return EligibleExecutors(cib, target, now)
             .OrderBy(node => failures.Count(record => record.Executor == node))
             .ThenBy(node => Watches(cib, node, devices) ? 0 : 1)
             .ThenBy(node => node == last ? 0 : 1)
@@ -48,7 +48,7 @@ public static class FencingNodes
             return null;
         }
 
-        var tries = Able(cib, target, now)
+        var tries = EligibleExecutors(cib, target, now)
             .Select(node => failures.Count(record => record.Executor == node)).DefaultIfEmpty(failures.Count).ToList();
         var rounds = tries.Min();
         if (rounds < tries.Max())
@@ -64,7 +64,7 @@ public static class FencingNodes
         }
 
         var seconds = Math.Min(
-            GreatestRetry.TotalSeconds, FirstRetry.TotalSeconds * Math.Pow(2, Math.Max(0, rounds - 1)));
+            MaxRetry.TotalSeconds, FirstRetry.TotalSeconds * Math.Pow(2, Math.Max(0, rounds - 1)));
         return failures[0].CompletedAt + (long)seconds;
     }
 
@@ -83,7 +83,7 @@ public static class FencingNodes
 
     // Returns the members, other than the target, that may use all devices of some level. If there are none, returns
     // all members other than the target.
-    private static List<string> Able(Cib cib, string target, long now)
+    private static List<string> EligibleExecutors(Cib cib, string target, long now)
     {
         var members = cib.Status.Nodes
             .Where(node => node is { IsMember: true, IsProcessUp: true, Join: "member" } && node.Name != target)
@@ -92,7 +92,7 @@ public static class FencingNodes
         var attempts = FencingDevices.Attempts(cib.Configuration, target);
         var able = members.Where(node =>
         {
-            var forbidden = FencingFacts.Forbidden(cib, node, now);
+            var forbidden = FencingFacts.ForbiddenDevices(cib, node, now);
             return attempts.Any(devices => !devices.Any(device => forbidden.Contains(device.Id)));
         }).ToList();
         return able.Count > 0 ? able : members;

@@ -11,7 +11,7 @@ namespace Ha.Actors.Fencing;
 /// <param name="Keeper">Feeds the watchdog.</param>
 /// <param name="Record">Stores the watchdog promise for the next incarnation of the daemon.</param>
 /// <param name="RunsSomething">Returns true if any cluster resource may be running on this host.</param>
-public sealed record NodeWatchdog(WatchdogKeeper Keeper, IWatchdogRecord Record, Func<Cib, bool> RunsSomething)
+public sealed record NodeWatchdog(WatchdogFeeder Keeper, IWatchdogRecord Record, Func<Cib, bool> RunsSomething)
 {
     /// <summary>Opens the watchdog, which restarts its countdown. If that would break a promise of the previous
     /// incarnation, the watchdog is opened only when it is first fed.</summary>
@@ -25,9 +25,9 @@ public sealed record NodeWatchdog(WatchdogKeeper Keeper, IWatchdogRecord Record,
     {
         var (device, time) = record.Read() is { } legacy
             && !WatchdogChecks.IsInTime(legacy.Promise, legacy.SinceHeard, timeout)
-                ? (new LateWatchdog(() => open().Device), timeout) : open();
+                ? (new LazyWatchdog(() => open().Device), timeout) : open();
         return new NodeWatchdog(
-            new WatchdogKeeper(device, time > timeout ? time : timeout), record, runsSomething);
+            new WatchdogFeeder(device, time > timeout ? time : timeout), record, runsSomething);
     }
 }
 
@@ -48,26 +48,26 @@ public sealed record NodeWatchdog(WatchdogKeeper Keeper, IWatchdogRecord Record,
 /// <para>A promise is made only while heartbeats are acknowledged in time, and is withdrawn otherwise. Peers that run
 /// an older release do not acknowledge heartbeats, and the node would reset although it is healthy.</para>
 /// </remarks>
-public sealed class WatchdogActor(IActorRef replica, NodeHands hands, NodeWatchdog watchdog) : UntypedActor, IWithTimers
+public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchdog watchdog) : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan s_longestInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_changeDeadline = TimeSpan.FromSeconds(5);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly string _self = hands.Config.Self;
+    private readonly string _self = ports.Config.Self;
 
     // The promises that were proposed and may still be committed. Invariant: a promise is added here before it is
     // proposed.
-    private readonly List<TimeSpan> _open = [];
+    private readonly List<TimeSpan> _proposed = [];
     private ReplicaView? _view;
     /// <summary>The promise of the previous incarnation. It stays in force until this incarnation has joined.</summary>
-    private TimeSpan? _left;
+    private TimeSpan? _inherited;
     /// <summary>The send time of the latest heartbeat that a quorum acknowledged. Invariant: it never
     /// decreases.</summary>
-    private TimeSpan? _heardAt;
+    private TimeSpan? _lastContactAt;
     private TimeSpan _activeAt;
-    private bool _isAsking;
-    private bool _isLost;
+    private bool _isProposing;
+    private bool _isStarving;
     private string _whyNot = "";
     private long _requests;
 
@@ -89,12 +89,12 @@ public sealed class WatchdogActor(IActorRef replica, NodeHands hands, NodeWatchd
     {
         if (watchdog.Record.Read() is { } legacy)
         {
-            _left = legacy.Promise;
-            _heardAt = Context.Now - legacy.SinceHeard;
+            _inherited = legacy.Promise;
+            _lastContactAt = Context.Now - legacy.SinceHeard;
         }
 
         replica.Tell(new ReplicaMessage.Subscribe());
-        Look();
+        Tick();
     }
 
     /// <inheritdoc/>
@@ -102,28 +102,28 @@ public sealed class WatchdogActor(IActorRef replica, NodeHands hands, NodeWatchd
     {
         switch (message)
         {
-            case ReplicaEvent.Moved moved:
-                Follow(moved.View);
+            case ReplicaEvent.StateChanged moved:
+                OnCommitted(moved.View);
                 break;
             case ReplicaEvent.NeedsFencing:
                 break;
-            case LastHeard heard:
-                _heardAt = _heardAt is { } before && before > heard.At ? before : heard.At;
-                Keep();
+            case QuorumContact heard:
+                _lastContactAt = _lastContactAt is { } before && before > heard.At ? before : heard.At;
+                SavePromise();
                 break;
             case ChangeAnswer answer:
-                _isAsking = false;
+                _isProposing = false;
                 if (answer is
                 {
                     Outcome: ChangeOutcome.Fail, Asked.Change: CibChange.SetAttribute { Value: { } value }
                 })
                 {
-                    _open.RemoveAll(promise => WatchdogPromise.Text(promise) == value);
+                    _proposed.RemoveAll(promise => WatchdogPromise.Text(promise) == value);
                 }
 
                 break;
-            case Round:
-                Look();
+            case TickDue:
+                Tick();
                 break;
             default:
                 Unhandled(message);
@@ -131,27 +131,27 @@ public sealed class WatchdogActor(IActorRef replica, NodeHands hands, NodeWatchd
         }
     }
 
-    private void Follow(ReplicaView view)
+    private void OnCommitted(ReplicaView view)
     {
         _activeAt = view.IsActive || _view is { IsActive: true } ? Context.Now : _activeAt;
         if (view.IsActive && _view is not { IsActive: true } && InForce() is not null)
         {
-            replica.Tell(new ReplicaMessage.Call());
+            replica.Tell(new ReplicaMessage.SendHeartbeat());
         }
 
         _view = view;
-        _open.RemoveAll(promise => promise == Promised);
-        if (_left is not null && HasJoined)
+        _proposed.RemoveAll(promise => promise == Promised);
+        if (_inherited is not null && HasJoined)
         {
             // This incarnation's report has removed the previous incarnation's promise from the CIB.
-            _left = null;
-            Keep();
+            _inherited = null;
+            SavePromise();
         }
     }
 
     /// <summary>Feeds the watchdog if that is allowed, sends a heartbeat and updates the promise. Runs at least once
     /// per second.</summary>
-    private void Look()
+    private void Tick()
     {
         var promise = InForce();
         var sinceActive = _view is { IsActive: true } ? TimeSpan.Zero : Context.Now - _activeAt;
@@ -162,19 +162,19 @@ public sealed class WatchdogActor(IActorRef replica, NodeHands hands, NodeWatchd
             _view?.Cib.Configuration.Property("no-quorum-policy"), sinceActive)
         {
             Promise = promise,
-            SinceHeard = _heardAt is { } at ? Context.Now - at : TimeSpan.MaxValue / 2,
+            SinceHeard = _lastContactAt is { } at ? Context.Now - at : TimeSpan.MaxValue / 2,
             IsBeingFenced = _view?.Cib.Status.Fencing.Any(record =>
                 record.Target == _self && record is { State: FencingState.Pending, Action: not "on" }) ?? false,
         };
-        Pat(view);
+        Feed(view);
         var wanted = _view is null ? null : Wanted(_view.Cib);
         if (wanted is not null || promise is not null)
         {
-            replica.Tell(new ReplicaMessage.Call());
+            replica.Tell(new ReplicaMessage.SendHeartbeat());
         }
 
-        Promise(wanted);
-        Timers.After("round", new Round(), Interval);
+        UpdatePromise(wanted);
+        Timers.After("round", new TickDue(), Interval);
     }
 
     // Returns true if resources may be running. With a promise in force, that includes resources that could start at
@@ -186,7 +186,7 @@ public sealed class WatchdogActor(IActorRef replica, NodeHands hands, NodeWatchd
             && state.History.Any(history => history.Entries.Any(entry => entry.Status == OperationStatus.Pending))))));
 
     private bool IsOwn(NodeState state) =>
-        state.Incarnation.StartsWith(hands.Config.Incarnation, StringComparison.Ordinal);
+        state.Incarnation.StartsWith(ports.Config.Incarnation, StringComparison.Ordinal);
 
     private TimeSpan? Wanted(Cib cib)
     {
@@ -200,23 +200,23 @@ public sealed class WatchdogActor(IActorRef replica, NodeHands hands, NodeWatchd
         return wanted;
     }
 
-    private void Pat(WatchdogView view)
+    private void Feed(WatchdogView view)
     {
         try
         {
-            var isLost = !watchdog.Keeper.Round(view);
-            if (isLost && !_isLost)
+            var isLost = !watchdog.Keeper.TryFeed(view);
+            if (isLost && !_isStarving)
             {
                 _log.Warning($"this host restarts in {watchdog.Keeper.Timeout.TotalSeconds:0} s at the latest: " + (
                     view is { Promise: not null, IsBeingFenced: true } ? "it is being fenced"
                     : "it has lost the others, and something still runs here"));
             }
-            else if (_isLost && !isLost)
+            else if (_isStarving && !isLost)
             {
                 _log.Info("the others are there again: this host does not restart");
             }
 
-            _isLost = isLost;
+            _isStarving = isLost;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -227,20 +227,20 @@ public sealed class WatchdogActor(IActorRef replica, NodeHands hands, NodeWatchd
     // Returns the shortest promise that other nodes may rely on, or null if there is none.
     private TimeSpan? InForce()
     {
-        var known = ((TimeSpan?[])[_left, Promised]).OfType<TimeSpan>().Concat(_open).ToList();
+        var known = ((TimeSpan?[])[_inherited, Promised]).OfType<TimeSpan>().Concat(_proposed).ToList();
         return known.Count == 0 ? null : known.Min();
     }
 
     // Proposes the promise while heartbeats are acknowledged in time, and withdraws it otherwise. If changes commit but
     // heartbeats are not acknowledged, the peers may run a release that does not support them.
-    private void Promise(TimeSpan? wanted)
+    private void UpdatePromise(TimeSpan? wanted)
     {
-        if (!HasJoined || _isAsking)
+        if (!HasJoined || _isProposing)
         {
             return;
         }
 
-        var isHeard = _heardAt is { } at && WatchdogChecks.IsInTime(
+        var isHeard = _lastContactAt is { } at && WatchdogChecks.IsInTime(
             wanted ?? TimeSpan.MaxValue, Context.Now - at, watchdog.Keeper.Timeout);
         var next = isHeard ? wanted : null;
         if (next == Promised)
@@ -250,18 +250,18 @@ public sealed class WatchdogActor(IActorRef replica, NodeHands hands, NodeWatchd
 
         if (next is { } promise)
         {
-            _open.Add(promise);
-            if (!Keep())
+            _proposed.Add(promise);
+            if (!SavePromise())
             {
-                _open.Remove(promise);
+                _proposed.Remove(promise);
                 return;
             }
         }
 
-        Must.Hold(next is null || _open.Contains(next.Value));
-        _isAsking = true;
+        Must.Hold(next is null || _proposed.Contains(next.Value));
+        _isProposing = true;
         replica.Tell(new ReplicaMessage.Propose(
-            $"{hands.Config.Incarnation}-w{_requests++}", _self,
+            $"{ports.Config.Incarnation}-w{_requests++}", _self,
             new CibChange.SetAttribute(
                 _self, WatchdogPromise.Attribute, next is { } time ? WatchdogPromise.Text(time) : null, IsPermanent: false, ""),
             s_changeDeadline));
@@ -269,8 +269,8 @@ public sealed class WatchdogActor(IActorRef replica, NodeHands hands, NodeWatchd
 
     // Stores the promise and the last contact time for the next incarnation. This must succeed before a promise is
     // proposed.
-    private bool Keep() => watchdog.Record.Write(InForce() is { } promise && _heardAt is { } at
-        ? new WatchdogLegacy(promise, Context.Now - at) : null);
+    private bool SavePromise() => watchdog.Record.Write(InForce() is { } promise && _lastContactAt is { } at
+        ? new SavedWatchdogState(promise, Context.Now - at) : null);
 
-    private sealed record Round;
+    private sealed record TickDue;
 }

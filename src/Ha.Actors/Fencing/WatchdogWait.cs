@@ -16,7 +16,7 @@ public sealed record Absences(long Commit, ImmutableSortedDictionary<string, Tim
         new(-1, ImmutableSortedDictionary.Create<string, TimeSpan>(StringComparer.Ordinal));
 
     /// <summary>Returns the absences after a replica event.</summary>
-    public Absences After(ReplicaEvent.Moved moved, TimeSpan now)
+    public Absences After(ReplicaEvent.StateChanged moved, TimeSpan now)
     {
         // After a gap in the changes, a node may have rejoined unnoticed, so all countdowns start again.
         var since = moved.View.CommitIndex == Commit + moved.Changes.Count ? Since : None.Since;
@@ -62,7 +62,7 @@ public abstract record WatchdogNext
 /// functions.</summary>
 public static class WatchdogWait
 {
-    private static readonly TimeSpan s_look = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Returns the state of the target's watchdog fencing.</summary>
     /// <param name="view">The committed state on this node.</param>
@@ -71,7 +71,7 @@ public static class WatchdogWait
     /// <param name="now">The current time on the actors' monotonic clock.</param>
     public static WatchdogNext Next(ReplicaView view, string target, Absences absences, TimeSpan now)
     {
-        if (WatchdogPromise.Asked(view.Cib.Configuration) is not { } asked)
+        if (WatchdogPromise.ConfiguredTimeout(view.Cib.Configuration) is not { } asked)
         {
             return new WatchdogNext.Never($"{WatchdogPromise.Option} is 0 now");
         }
@@ -86,7 +86,7 @@ public static class WatchdogWait
         // Without an active epoch, no countdown runs.
         if (!view.IsActive || !absences.Since.TryGetValue(target, out var since))
         {
-            return new WatchdogNext.Wait(s_look);
+            return new WatchdogNext.Wait(s_pollInterval);
         }
 
         var left = since + (asked > promise ? asked : promise) - now;

@@ -57,7 +57,7 @@ internal sealed unsafe record CorosyncConfiguration(
 
         byte flag;
         var isTwoNode = Corosync.CmapByte(cmap, "quorum.two_node", &flag) == Corosync.Ok && flag == 1;
-        var isEncrypted = NodeListChecks.IsEncrypted(
+        var isEncrypted = CorosyncChecks.IsEncrypted(
             Text(cmap, "totem.crypto_cipher"), Text(cmap, "totem.crypto_hash"), Text(cmap, "totem.secauth"));
         _ = Corosync.CmapFinalize(cmap);
         return new CorosyncConfiguration(

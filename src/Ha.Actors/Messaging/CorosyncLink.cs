@@ -182,7 +182,7 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
             return Explain("cpg_local_get", result);
         }
 
-        var refusal = NodeListChecks.Refusal(self, local, read.Nodes);
+        var refusal = CorosyncChecks.Refusal(self, local, read.Nodes);
         if (refusal.Length > 0)
         {
             return refusal;
@@ -198,13 +198,13 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
         }
 
         _quorum = quorum;
-        refusal = NodeListChecks.RefusalOfQuorum(type);
+        refusal = CorosyncChecks.RefusalOfQuorum(type);
         if (refusal.Length > 0)
         {
             return refusal;
         }
 
-        Take(read);
+        SetConfiguration(read);
         _onEvent(new LinkEvent.Connected(
             new LinkMember(local, (uint)Environment.ProcessId), self, read.Nodes, read.IsTwoNode));
         var groupName = Name();
@@ -284,12 +284,12 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
         _quietPolls = 0;
         if (CorosyncConfiguration.Read(out _) is { Nodes.IsEmpty: false } read && read != _configuration)
         {
-            Take(read);
+            SetConfiguration(read);
             _onEvent(new LinkEvent.NodesRead(read.Nodes, read.IsTwoNode));
         }
     }
 
-    private void Take(CorosyncConfiguration read)
+    private void SetConfiguration(CorosyncConfiguration read)
     {
         _configuration = read;
         _ringAddresses = [.. read.RingAddresses.Where(name => IPAddress.TryParse(name, out _)).Select(IPAddress.Parse)];

@@ -105,7 +105,7 @@ public sealed class PartCollector
     }
 
     /// <summary>Discards the incomplete messages of senders that are no longer members.</summary>
-    public void Keep(IEnumerable<LinkMember> members)
+    public void RetainSenders(IEnumerable<LinkMember> members)
     {
         var present = members.ToHashSet();
         foreach (var gone in _unfinished.Keys.Where(sender => !present.Contains(sender)).ToList())

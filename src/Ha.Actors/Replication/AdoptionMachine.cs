@@ -27,11 +27,11 @@ internal static class AdoptionMachine
 {
     /// <summary>The number of status timeouts without progress after which the epoch starts without slow members, or
     /// formation restarts.</summary>
-    private const int PatienceFactor = 3;
+    private const int TimeoutFactor = 3;
 
     /// <summary>Chooses the base from the closed set of promises and enters the adopting phase. The node that holds the
     /// base sends it.</summary>
-    public static ReplicaState Begin(Turn turn, ReplicaState state, ReplicaPhase.Promising promising)
+    public static ReplicaState Begin(StepContext step, ReplicaState state, ReplicaPhase.Promising promising)
     {
         Must.Hold(promising.Promises.ContainsKey(state.Local!.Value.NodeId));
         // All members sort the same promises in the same way, so they choose the same base. The epoch must come before
@@ -45,21 +45,22 @@ internal static class AdoptionMachine
         var adopting = new ReplicaPhase.Adopting(
             promising.View, promising.Epoch, promising.FenceBasis, promising.Promises, promising.Proposer, baseNode,
                 best,
-            null, false, [], HasMissed: false, turn.Now);
+            null, false, [], HasMissed: false, step.Now);
         var next = state with { Phase = adopting };
         if (state.Local!.Value.NodeId == baseNode)
         {
-            SendBase(turn, state, adopting);
+            SendBase(step, state, adopting);
         }
 
         return state.Log.LastIndex == best.Index && state.Log.LastHash.Hex == best.Hash
-            ? Adopt(turn, next, adopting, state.Log.LastIndex, null, [])
+            ? Adopt(step, next, adopting, state.Log.LastIndex, null, [])
             : next;
     }
 
     /// <summary>Collects one chunk of the base from the node that holds it, and adopts the base after the last
     /// chunk.</summary>
-    public static ReplicaState OnTransfer(Turn turn, ReplicaState state, uint sender, ClusterMessage.Transfer message)
+    public static ReplicaState OnTransfer(
+        StepContext step, ReplicaState state, uint sender, ClusterMessage.Transfer message)
     {
         if (state.Phase is not ReplicaPhase.Adopting adopting || adopting.HasAdopted
             || adopting.View.Key != message.View || adopting.Epoch != message.Epoch || sender != adopting.BaseNode
@@ -68,7 +69,7 @@ internal static class AdoptionMachine
             return state;
         }
 
-        var soFar = adopting.Received ?? new TransferSoFar(message.After, message.SnapshotHash, [], []);
+        var soFar = adopting.Received ?? new TransferProgress(message.After, message.SnapshotHash, [], []);
         // Keep a snapshot chunk only if it continues at the expected offset. The last message reveals any gap.
         soFar = soFar with
         {
@@ -76,15 +77,15 @@ internal static class AdoptionMachine
                 ? soFar.SnapshotParts : soFar.SnapshotParts.Add(message.SnapshotPart),
             Entries = soFar.Entries.AddRange(message.Entries),
         };
-        var received = adopting with { Received = soFar, Since = turn.Now };
+        var received = adopting with { Received = soFar, Since = step.Now };
         var next = state with { Phase = received };
         return !message.IsLast ? next
-            : message.SnapshotBytes == soFar.SnapshotBytes ? Take(turn, next, received, soFar)
-            : AskAgain(turn, next, received, "a part of the snapshot that was sent got lost");
+            : message.SnapshotBytes == soFar.SnapshotBytes ? VerifyAndAdopt(step, next, received, soFar)
+            : DiscardTransfer(step, next, received, "a part of the snapshot that was sent got lost");
     }
 
     /// <summary>Announces the adoption to the other members once the base is on disk.</summary>
-    public static ReplicaState OnBaseSaved(Turn turn, ReplicaState state, StoreWrite.AdoptBase saved)
+    public static ReplicaState OnBaseSaved(StepContext step, ReplicaState state, StoreWrite.AdoptBase saved)
     {
         // A node that lost its log holds a complete one again, so its vote counts from here on.
         if (state.Log.Meta.LogEpoch == saved.Epoch)
@@ -98,10 +99,10 @@ internal static class AdoptionMachine
             if (adopting.HasMissed)
             {
                 // The epoch started without this node. Request a new epoch, which needs only a small transfer.
-                return FormationMachine.Gather(turn, state with { IsAppending = false }, adopting.View);
+                return FormationMachine.Gather(step, state with { IsAppending = false }, adopting.View);
             }
 
-            turn.Send(new ClusterMessage.Adopted(saved.View, saved.Epoch, state.Log.LastIndex, state.Log.LastHash.Hex));
+            step.Send(new ClusterMessage.Adopted(saved.View, saved.Epoch, state.Log.LastIndex, state.Log.LastHash.Hex));
             return state with { IsAppending = false, Log = state.Log with { DurableIndex = state.Log.LastIndex } };
         }
 
@@ -110,7 +111,8 @@ internal static class AdoptionMachine
 
     /// <summary>Records that a member has the base on disk, and starts the epoch once all members that promised have
     /// it.</summary>
-    public static ReplicaState OnAdopted(Turn turn, ReplicaState state, uint sender, ClusterMessage.Adopted message)
+    public static ReplicaState OnAdopted(
+        StepContext step, ReplicaState state, uint sender, ClusterMessage.Adopted message)
     {
         switch (state.Phase)
         {
@@ -118,13 +120,13 @@ internal static class AdoptionMachine
                 && adopting.Epoch == message.Epoch:
                 if (!adopting.Promises.ContainsKey(sender) || message.Hash != adopting.Base.Hash)
                 {
-                    turn.Note(LogLevel.ErrorLevel, $"{state.NameOf(sender)} adopted another base than epoch {message.Epoch} has");
+                    step.Log(LogLevel.ErrorLevel, $"{state.NameOf(sender)} adopted another base than epoch {message.Epoch} has");
                     return state;
                 }
 
-                var next = adopting with { Adopted = adopting.Adopted.Add(sender), Since = turn.Now };
+                var next = adopting with { Adopted = adopting.Adopted.Add(sender), Since = step.Now };
                 return next is { HasAdopted: true, HasMissed: false } && next.Promises.Keys.All(next.Adopted.Contains)
-                    ? CommitMachine.Begin(turn, state, next)
+                    ? CommitMachine.Begin(step, state, next)
                     : state with { Phase = next };
             case ReplicaPhase.Working working when working.View.Key == message.View && working.Epoch == message.Epoch:
                 return state with { Phase = working with { Adopted = working.Adopted.Add(sender) } };
@@ -135,22 +137,22 @@ internal static class AdoptionMachine
 
     /// <summary>Handles a stalled adoption: starts the epoch if the members with the base have enough votes, and
     /// otherwise restarts formation.</summary>
-    public static ReplicaState OnTime(Turn turn, ReplicaState state, ReplicaPhase.Adopting adopting)
+    public static ReplicaState OnTime(StepContext step, ReplicaState state, ReplicaPhase.Adopting adopting)
     {
-        if (turn.Now - adopting.Since < turn.Config.StatusTimeout * PatienceFactor)
+        if (step.Now - adopting.Since < step.Config.StatusTimeout * TimeoutFactor)
         {
             return state;
         }
 
         return adopting is { HasAdopted: true, HasMissed: false } && VoteChecks.MayForm(state, adopting.Adopted,
             adopting.FenceBasis)
-            ? CommitMachine.Begin(turn, state, adopting)
-            : FormationMachine.Gather(turn, state, adopting.View);
+            ? CommitMachine.Begin(step, state, adopting)
+            : FormationMachine.Gather(step, state, adopting.View);
     }
 
     /// <summary>Verifies a complete transfer against the base's hash and adopts it.</summary>
-    private static ReplicaState Take(
-        Turn turn, ReplicaState state, ReplicaPhase.Adopting adopting, TransferSoFar received)
+    private static ReplicaState VerifyAndAdopt(
+        StepContext step, ReplicaState state, ReplicaPhase.Adopting adopting, TransferProgress received)
     {
         LogSnapshot? snapshot = null;
         var before = state.Log.HashAt(received.After);
@@ -166,25 +168,25 @@ internal static class AdoptionMachine
         if (before is null || last != adopting.Base.Hash
             || ReplicaLog.FirstBroken(before.Value, received.After, entries) is not null)
         {
-            return AskAgain(turn, state, adopting, "the base that was sent does not fit this node's log");
+            return DiscardTransfer(step, state, adopting, "the base that was sent does not fit this node's log");
         }
 
-        return Adopt(turn, state, adopting, received.After, snapshot, entries);
+        return Adopt(step, state, adopting, received.After, snapshot, entries);
     }
 
     /// <summary>Discards an unusable transfer. No request is sent: the base is transferred again in the next
     /// formation.</summary>
-    private static ReplicaState AskAgain(
-        Turn turn, ReplicaState state, ReplicaPhase.Adopting adopting, string reason)
+    private static ReplicaState DiscardTransfer(
+        StepContext step, ReplicaState state, ReplicaPhase.Adopting adopting, string reason)
     {
-        turn.Note(LogLevel.WarningLevel, $"{reason}; asking for a whole one");
+        step.Log(LogLevel.WarningLevel, $"{reason}; asking for a whole one");
         return state with { Phase = adopting with { Received = null } };
     }
 
     /// <summary>Replaces the log after <paramref name="keepThrough"/> with the base, in memory and in one disk
     /// transaction.</summary>
     private static ReplicaState Adopt(
-        Turn turn, ReplicaState state, ReplicaPhase.Adopting adopting, long keepThrough, LogSnapshot? snapshot,
+        StepContext step, ReplicaState state, ReplicaPhase.Adopting adopting, long keepThrough, LogSnapshot? snapshot,
         ValueList<LogEntry> entries)
     {
         Must.Hold(!adopting.HasAdopted && adopting.Epoch == state.Log.Meta.Promised);
@@ -200,17 +202,17 @@ internal static class AdoptionMachine
         {
             if (!SnapshotCodec.TryDecode(snapshot, out var read, out var error))
             {
-                turn.Note(LogLevel.ErrorLevel, $"the snapshot that was sent cannot be read: {error}");
+                step.Log(LogLevel.ErrorLevel, $"the snapshot that was sent cannot be read: {error}");
                 return state with { Phase = adopting with { Received = null } };
             }
 
             log = read!;
             // Publish the snapshot's state, because subscribers apply the following changes to it.
-            turn.Moved([]);
+            step.PublishState([]);
         }
         else if (keepThrough < log.LastIndex)
         {
-            turn.Note(
+            step.Log(
                 LogLevel.InfoLevel,
                 $"{log.LastIndex - keepThrough} unacknowledged changes of this node are not in epoch {adopting.Epoch}; set aside");
             log = log.Truncate(keepThrough);
@@ -221,7 +223,7 @@ internal static class AdoptionMachine
             Entries = soFar.Entries.Add(entry),
             Requests = soFar.Requests.SetItem(entry.RequestId, entry.Index),
         });
-        turn.Write(new StoreWrite.AdoptBase(keepThrough, snapshot, entries, meta, adopting.View.Key, adopting.Epoch));
+        step.Write(new StoreWrite.AdoptBase(keepThrough, snapshot, entries, meta, adopting.View.Key, adopting.Epoch));
         return state with
         {
             Log = log with { Meta = meta, IssuedIndex = log.LastIndex },
@@ -231,7 +233,7 @@ internal static class AdoptionMachine
 
     /// <summary>Sends each member the part of the base that it lacks, with a snapshot if those entries have been
     /// compacted.</summary>
-    private static void SendBase(Turn turn, ReplicaState state, ReplicaPhase.Adopting adopting)
+    private static void SendBase(StepContext step, ReplicaState state, ReplicaPhase.Adopting adopting)
     {
         var log = state.Log;
         var groups = adopting.Promises
@@ -251,30 +253,30 @@ internal static class AdoptionMachine
                 snapshotHash = log.SnapshotHash.Hex;
                 var bytes = SnapshotCodec.Encode(log);
                 sent = bytes.Length;
-                for (var start = 0; start < bytes.Length; start += turn.Config.ChunkBytes)
+                for (var start = 0; start < bytes.Length; start += step.Config.ChunkBytes)
                 {
-                    var part = bytes.AsMemory(start, Math.Min(turn.Config.ChunkBytes, bytes.Length - start));
-                    turn.Send(new ClusterMessage.Transfer(
+                    var part = bytes.AsMemory(start, Math.Min(step.Config.ChunkBytes, bytes.Length - start));
+                    step.Send(new ClusterMessage.Transfer(
                         adopting.View.Key, adopting.Epoch, nodes, after, start, part, snapshotHash, [], IsLast: false));
                 }
             }
 
             SendEntries(
-                turn, adopting, nodes, after, sent, snapshotHash, log.Entries.Skip((int)(after - log.SnapshotIndex)));
+                step, adopting, nodes, after, sent, snapshotHash, log.Entries.Skip((int)(after - log.SnapshotIndex)));
         }
     }
 
     private static void SendEntries(
-        Turn turn, ReplicaPhase.Adopting adopting, ValueList<uint> nodes, long after, long sent,
+        StepContext step, ReplicaPhase.Adopting adopting, ValueList<uint> nodes, long after, long sent,
         string snapshotHash, IEnumerable<LogEntry> entries)
     {
         var chunk = new List<WireEntry>();
         var bytes = 0;
         foreach (var entry in entries)
         {
-            if (chunk.Count > 0 && bytes + entry.Change.Length > turn.Config.ChunkBytes)
+            if (chunk.Count > 0 && bytes + entry.Change.Length > step.Config.ChunkBytes)
             {
-                turn.Send(new ClusterMessage.Transfer(
+                step.Send(new ClusterMessage.Transfer(
                     adopting.View.Key, adopting.Epoch, nodes, after, sent, default, snapshotHash,
                     chunk.ToValueList(), IsLast: false));
                 chunk.Clear();
@@ -285,7 +287,7 @@ internal static class AdoptionMachine
             bytes += entry.Change.Length;
         }
 
-        turn.Send(new ClusterMessage.Transfer(
+        step.Send(new ClusterMessage.Transfer(
             adopting.View.Key, adopting.Epoch, nodes, after, sent, default, snapshotHash, chunk.ToValueList(),
             IsLast: true));
     }

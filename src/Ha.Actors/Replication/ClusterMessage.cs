@@ -94,19 +94,19 @@ public abstract record ClusterMessage
     public sealed record Echo(long Number) : ClusterMessage;
 
     /// <summary>A best-effort message to the daemon on one node. It is not written to the log.</summary>
-    public sealed record Letter(string To, ReadOnlyMemory<byte> Content) : ClusterMessage;
+    public sealed record DirectMessage(string To, ReadOnlyMemory<byte> Content) : ClusterMessage;
 
     /// <summary>A heartbeat that checks whether the sender can still reach the members of its epoch. Each member
-    /// replies with <see cref="Heard"/>.</summary>
-    public sealed record Call(long Epoch, long Number) : ClusterMessage;
+    /// replies with <see cref="HeartbeatAck"/>.</summary>
+    public sealed record Heartbeat(long Epoch, long Number) : ClusterMessage;
 
     /// <summary>Acknowledges the latest heartbeat from each listed node, and confirms that the sender is still active
     /// in the epoch.</summary>
-    public sealed record Heard(long Epoch, ValueList<HeardCall> Calls) : ClusterMessage;
+    public sealed record HeartbeatAck(long Epoch, ValueList<AckedHeartbeat> Calls) : ClusterMessage;
 }
 
 /// <summary>The sequence number of the latest heartbeat received from a node.</summary>
-public sealed record HeardCall(uint Node, long Number);
+public sealed record AckedHeartbeat(uint Node, long Number);
 
 /// <summary>A promise as the proposer received it and listed it in <see cref="ClusterMessage.Close"/>.</summary>
 public sealed record ClosedPromise(uint Node, string Incarnation, LogPosition Log);

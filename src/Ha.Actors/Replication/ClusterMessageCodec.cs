@@ -55,17 +55,17 @@ public static class ClusterMessageCodec
             ClusterMessage.Digest digest => writer.Kind(11).Text(digest.View).Number(digest.Epoch)
                 .Number(digest.Index).Text(digest.Value),
             ClusterMessage.Echo echo => writer.Kind(12).Number(echo.Number),
-            ClusterMessage.Letter letter => writer.Kind(13).Text(letter.To).Bytes(letter.Content),
-            ClusterMessage.Call call => writer.Kind(14).Number(call.Epoch).Number(call.Number),
-            ClusterMessage.Heard heard => writer.Kind(15).Number(heard.Epoch).List(
+            ClusterMessage.DirectMessage letter => writer.Kind(13).Text(letter.To).Bytes(letter.Content),
+            ClusterMessage.Heartbeat call => writer.Kind(14).Number(call.Epoch).Number(call.Number),
+            ClusterMessage.HeartbeatAck heard => writer.Kind(15).Number(heard.Epoch).List(
                 heard.Calls, static (to, call) => to.Number(call.Node).Number(call.Number)),
             _ => throw new InvalidOperationException($"no bytes for {message.GetType().Name}"),
         };
-        return Seal(writer.Written);
+        return AddHeader(writer.Written);
     }
 
     /// <summary>Prepends the header to an encoded body.</summary>
-    internal static byte[] Seal(ReadOnlySpan<byte> body)
+    internal static byte[] AddHeader(ReadOnlySpan<byte> body)
     {
         var bytes = new byte[HeaderBytes + body.Length];
         BinaryPrimitives.WriteUInt32BigEndian(bytes, Magic);
@@ -86,7 +86,7 @@ public static class ClusterMessageCodec
             : BinaryPrimitives.ReadUInt32BigEndian(bytes) != Magic ? "not ours"
             : BinaryPrimitives.ReadUInt32BigEndian(bytes[4..]) != Version ? "of another protocol version"
             : BinaryPrimitives.ReadUInt32BigEndian(bytes[8..]) != bytes.Length - HeaderBytes ? "wrong length"
-            : !IsWhole(bytes[HeaderBytes..], bytes[12..HeaderBytes]) ? "wrong checksum"
+            : !HasValidChecksum(bytes[HeaderBytes..], bytes[12..HeaderBytes]) ? "wrong checksum"
             : "";
         if (error.Length > 0)
         {
@@ -166,12 +166,12 @@ public static class ClusterMessageCodec
             case 12:
                 return new ClusterMessage.Echo(from.Number());
             case 13:
-                return new ClusterMessage.Letter(from.Text(), from.Bytes());
+                return new ClusterMessage.DirectMessage(from.Text(), from.Bytes());
             case 14:
-                return new ClusterMessage.Call(from.Number(), from.Number());
+                return new ClusterMessage.Heartbeat(from.Number(), from.Number());
             case 15:
-                return new ClusterMessage.Heard(from.Number(), from.List(
-                    static (ref WireReader item) => new HeardCall(item.Node(), item.Number())));
+                return new ClusterMessage.HeartbeatAck(from.Number(), from.List(
+                    static (ref WireReader item) => new AckedHeartbeat(item.Node(), item.Number())));
             default:
                 from.Fail("of a kind that is not known");
                 return null;
@@ -218,7 +218,7 @@ public static class ClusterMessageCodec
         hash[..ChecksumBytes].CopyTo(checksum);
     }
 
-    private static bool IsWhole(ReadOnlySpan<byte> body, ReadOnlySpan<byte> checksum)
+    private static bool HasValidChecksum(ReadOnlySpan<byte> body, ReadOnlySpan<byte> checksum)
     {
         Span<byte> expected = stackalloc byte[ChecksumBytes];
         Checksum(body, expected);

@@ -43,16 +43,16 @@ internal static class CommitMachine
 
     /// <summary>Enters the working phase after enough members have adopted the base. The leader then sends the epoch's
     /// first entry, which names the members and the coordinator.</summary>
-    public static ReplicaState Begin(Turn turn, ReplicaState state, ReplicaPhase.Adopting adopting)
+    public static ReplicaState Begin(StepContext step, ReplicaState state, ReplicaPhase.Adopting adopting)
     {
         Must.Hold(adopting is { HasAdopted: true, HasMissed: false });
         Must.Hold(state.Log.Meta.LogEpoch == adopting.Epoch);
         var working = new ReplicaPhase.Working(
             adopting.View, adopting.Epoch, adopting.FenceBasis, adopting.Promises, adopting.Adopted,
-            ImmutableSortedDictionary<uint, ClusterMessage.Persisted>.Empty, adopting.Sequencer, state.Log.LastIndex,
+            ImmutableSortedDictionary<uint, ClusterMessage.Persisted>.Empty, adopting.Leader, state.Log.LastIndex,
             state.Log.LastHash, ImmutableSortedSet.Create<string>(StringComparer.Ordinal), null);
         var next = state with { Phase = working, WasActive = true };
-        if (working.Sequencer != state.Local!.Value.NodeId || working.Adopted.IsEmpty)
+        if (working.Leader != state.Local!.Value.NodeId || working.Adopted.IsEmpty)
         {
             return next;
         }
@@ -63,44 +63,45 @@ internal static class CommitMachine
             .ToValueList();
         var start = new CibChange.StartEpoch(
             working.Epoch, members, (state.Quorum?.Nodes ?? []).Select(state.NameOf).ToValueList(),
-            state.NameOf(CoordinatorOf(state, working)), working.FenceBasis, ClockOf(turn, state));
-        return Order(turn, next, $"epoch-{working.Epoch}", turn.Config.Self, CibCodec.Encode(start));
+            state.NameOf(CoordinatorOf(state, working)), working.FenceBasis, ClockOf(step, state));
+        return AssignIndex(step, next, $"epoch-{working.Epoch}", step.Config.Self, CibCodec.Encode(start));
     }
 
     /// <summary>Accepts a change from a local client. The change waits until it is committed or its deadline passes,
     /// across epochs if necessary.</summary>
-    public static ReplicaState OnPropose(Turn turn, ReplicaState state, ReplicaInput.Propose propose)
+    public static ReplicaState OnPropose(StepContext step, ReplicaState state, ReplicaInput.Propose propose)
     {
         var waiting = new WaitingProposal(
             propose.RequestId, propose.Principal, propose.Change, propose.DeadlineAt, WasSent: false)
         {
-            OnlyIn = propose.OnlyIn,
+            OnlyInEpoch = propose.OnlyInEpoch,
         };
-        if (Answered(turn, state, waiting) || IsOver(turn, state, waiting))
+        if (TryAnswer(step, state, waiting) || TryFailStale(step, state, waiting))
         {
             return state;
         }
 
-        return SendWaiting(turn, state with { Waiting = state.Waiting.SetItem(waiting.RequestId, waiting) }, waiting);
+        return SendWaiting(step, state with { Waiting = state.Waiting.SetItem(waiting.RequestId, waiting) }, waiting);
     }
 
     /// <summary>On the leader, assigns the next log index to a change that a member forwarded. Other nodes ignore the
     /// message.</summary>
-    public static ReplicaState OnOperation(Turn turn, ReplicaState state, ClusterMessage.Operation message) =>
+    public static ReplicaState OnOperation(StepContext step, ReplicaState state, ClusterMessage.Operation message) =>
         state.Phase is ReplicaPhase.Working working && working.View.Key == message.View
-        && working.Epoch == message.Epoch && working.Sequencer == state.Local!.Value.NodeId
-            ? Order(turn, state, message.RequestId, message.Principal, message.Change)
+        && working.Epoch == message.Epoch && working.Leader == state.Local!.Value.NodeId
+            ? AssignIndex(step, state, message.RequestId, message.Principal, message.Change)
             : state;
 
     /// <summary>Appends an entry from the leader, and writes it unless another entry follows immediately.</summary>
-    public static ReplicaState OnAppend(Turn turn, ReplicaState state, ClusterMessage.Append message, bool isFollowed)
+    public static ReplicaState OnAppend(
+        StepContext step, ReplicaState state, ClusterMessage.Append message, bool isFollowed)
     {
         // An entry shows that the leader has started the epoch. A node that does not have the base yet cannot append it
         // and must join a later epoch.
         var ready = state.Phase is ReplicaPhase.Adopting adopting
             && adopting.View.Key == message.View && adopting.Epoch == message.Epoch
                 ? adopting is { HasAdopted: true, HasMissed: false }
-                    ? Begin(turn, state, adopting)
+                    ? Begin(step, state, adopting)
                     : state with { Phase = adopting with { HasMissed = true } }
                 : state;
         if (ready.Phase is not ReplicaPhase.Working working
@@ -114,75 +115,76 @@ internal static class CommitMachine
         // a new epoch.
         if (message.Index != ready.Log.LastIndex + 1 || message.Before != ready.Log.LastHash.Hex)
         {
-            turn.Note(LogLevel.InfoLevel, $"entry {ready.Log.LastIndex + 1} was missed: the members compare their logs");
-            return FormationMachine.Gather(turn, ready, working.View);
+            step.Log(LogLevel.InfoLevel, $"entry {ready.Log.LastIndex + 1} was missed: the members compare their logs");
+            return FormationMachine.Gather(step, ready, working.View);
         }
 
         // The entry depends only on the message, so simulated replicas share one instance.
         var entry = SharedWork.Of(message, (object?)null, s_entryOf);
         if (!entry.TryRead(out var change, out var error))
         {
-            turn.Note(LogLevel.ErrorLevel, $"a change of {message.Principal} cannot be read ({error}): this node stops voting");
+            step.Log(LogLevel.ErrorLevel, $"a change of {message.Principal} cannot be read ({error}): this node stops voting");
             return ready with
             {
                 Disk = DiskState.Failed,
-                Phase = new ReplicaPhase.Unstable($"a change cannot be read: {error}", turn.Now),
+                Phase = new ReplicaPhase.Unstable($"a change cannot be read: {error}", step.Now),
             };
         }
 
         var next = ready with
         {
             Log = ready.Log.Append(entry),
-            Phase = working with { OnTheirWay = working.OnTheirWay.Remove(message.RequestId) },
+            Phase = working with { InFlight = working.InFlight.Remove(message.RequestId) },
         };
-        if (working.Sequencer != ready.Local!.Value.NodeId && Foresees(turn, ready, entry.Index))
+        if (working.Leader != ready.Local!.Value.NodeId && CanPlanAhead(step, ready, entry.Index))
         {
-            turn.Foreseen(entry.Index, change!, isWaitedFor: false);
+            step.PlanAhead(entry.Index, change!, isWaitedFor: false);
         }
 
-        return isFollowed ? next : Persist(turn, next);
+        return isFollowed ? next : Persist(step, next);
     }
 
     /// <summary>Returns true if this node is the coordinator and <paramref name="index"/> directly follows the commit
     /// index, so the coordinator can plan ahead for that entry.</summary>
-    private static bool Foresees(Turn turn, ReplicaState state, long index) => state.Log.CommitIndex == index - 1
-        && ((ReplicaPhase.Working)state.Phase).Start?.Coordinator == turn.Config.Self;
+    private static bool CanPlanAhead(StepContext step, ReplicaState state, long index) =>
+        state.Log.CommitIndex == index - 1
+        && ((ReplicaPhase.Working)state.Phase).Start?.Coordinator == step.Config.Self;
 
     /// <summary>Assigns the next log index to a change and multicasts the entry. Runs only on the leader.</summary>
-    private static ReplicaState Order(
-        Turn turn, ReplicaState state, string requestId, string principal, ReadOnlyMemory<byte> change)
+    private static ReplicaState AssignIndex(
+        StepContext step, ReplicaState state, string requestId, string principal, ReadOnlyMemory<byte> change)
     {
         var working = (ReplicaPhase.Working)state.Phase;
-        Must.Hold(working.Sequencer == state.Local!.Value.NodeId);
+        Must.Hold(working.Leader == state.Local!.Value.NodeId);
         // Deduplicate: a member sends its waiting requests again in each new epoch, and clients retry with the same
         // request ID.
-        if (state.Log.Knows(requestId) || working.OnTheirWay.Contains(requestId))
+        if (state.Log.HasRecentRequest(requestId) || working.InFlight.Contains(requestId))
         {
             return state;
         }
 
-        var index = working.Ordered + 1;
-        if (Foresees(turn, state, index) && CibCodec.TryDecode(change.Span, out CibChange? read, out _))
+        var index = working.AssignedIndex + 1;
+        if (CanPlanAhead(step, state, index) && CibCodec.TryDecode(change.Span, out CibChange? read, out _))
         {
-            turn.Foreseen(index, read!, CoordinatorMachine.IsPlannedAhead(read!));
+            step.PlanAhead(index, read!, CoordinatorRules.IsPlannedAhead(read!));
         }
 
-        turn.Send(new ClusterMessage.Append(
-            working.View.Key, working.Epoch, index, working.OrderedHash.Hex, requestId, principal, change));
+        step.Send(new ClusterMessage.Append(
+            working.View.Key, working.Epoch, index, working.AssignedHash.Hex, requestId, principal, change));
         return state with
         {
             Phase = working with
             {
-                Ordered = index,
-                OrderedHash = ReplicaLog.HashOf(
-                    working.OrderedHash, index, working.Epoch, requestId, principal, change.Span),
-                OnTheirWay = working.OnTheirWay.Add(requestId),
+                AssignedIndex = index,
+                AssignedHash = ReplicaLog.HashOf(
+                    working.AssignedHash, index, working.Epoch, requestId, principal, change.Span),
+                InFlight = working.InFlight.Add(requestId),
             },
         };
     }
 
     /// <summary>Acknowledges a batch of entries once it is on disk, and starts writing the next batch.</summary>
-    public static ReplicaState OnAppended(Turn turn, ReplicaState state, StoreWrite.AppendEntries saved)
+    public static ReplicaState OnAppended(StepContext step, ReplicaState state, StoreWrite.AppendEntries saved)
     {
         var last = saved.Entries[saved.Entries.Count - 1];
         var isAppending = state.IsAppending && last.Index < state.Log.IssuedIndex;
@@ -199,17 +201,18 @@ internal static class CommitMachine
             && working.Epoch == saved.Epoch)
         {
             // Count this node's own acknowledgment immediately instead of waiting for the engine to deliver it back.
-            var word = new ClusterMessage.Persisted(saved.View, saved.Epoch, last.Index, last.Hash.Hex);
-            turn.Send(word);
-            return OnPersisted(turn, Persist(turn, durable), state.Local!.Value.NodeId, word);
+            var ack = new ClusterMessage.Persisted(saved.View, saved.Epoch, last.Index, last.Hash.Hex);
+            step.Send(ack);
+            return OnPersisted(step, Persist(step, durable), state.Local!.Value.NodeId, ack);
         }
 
-        return Persist(turn, durable);
+        return Persist(step, durable);
     }
 
     /// <summary>Records a member's acknowledgment, then advances the commit index or detects that the logs have
     /// diverged.</summary>
-    public static ReplicaState OnPersisted(Turn turn, ReplicaState state, uint sender, ClusterMessage.Persisted message)
+    public static ReplicaState OnPersisted(
+        StepContext step, ReplicaState state, uint sender, ClusterMessage.Persisted message)
     {
         if (state.Phase is not ReplicaPhase.Working working || working.View.Key != message.View
             || working.Epoch != message.Epoch || !working.Promises.ContainsKey(sender)
@@ -222,14 +225,14 @@ internal static class CommitMachine
         if (Agrees(state.Log, message))
         {
             // An acknowledgment at or below the commit index cannot commit anything new.
-            return message.Index > state.Log.CommitIndex ? Commit(turn, next) : next;
+            return message.Index > state.Log.CommitIndex ? Commit(step, next) : next;
         }
 
-        turn.Note(LogLevel.ErrorLevel, $"entry {message.Index} differs between this node and {state.NameOf(sender)}");
+        step.Log(LogLevel.ErrorLevel, $"entry {message.Index} differs between this node and {state.NameOf(sender)}");
         var others = ((ReplicaPhase.Working)next.Phase).Persisted
             .Where(persisted => !Agrees(state.Log, persisted.Value))
             .Select(persisted => persisted.Key);
-        return VoteChecks.Votes(state, others) >= VoteChecks.Quorum(state) ? Diverge(turn, next, working.View) : next;
+        return VoteChecks.Votes(state, others) >= VoteChecks.Quorum(state) ? Diverge(step, next, working.View) : next;
     }
 
     /// <summary>Returns true unless this log holds a different entry at the acknowledged index.</summary>
@@ -238,9 +241,9 @@ internal static class CommitMachine
 
     // A majority holds a different log or CIB, so this node's copy is wrong. Discard the log and rejoin as a learner,
     // which votes again after it has adopted the majority's log.
-    private static ReplicaState Diverge(Turn turn, ReplicaState state, LinkView view)
+    private static ReplicaState Diverge(StepContext step, ReplicaState state, LinkView view)
     {
-        turn.Note(LogLevel.ErrorLevel, "a majority differs from this node: it acts no more until it has taken their log");
+        step.Log(LogLevel.ErrorLevel, "a majority differs from this node: it acts no more until it has taken their log");
         var next = state with
         {
             Disk = DiskState.Lost,
@@ -248,12 +251,13 @@ internal static class CommitMachine
             Compared = null,
             Log = new ReplicaLog { Meta = state.Log.Meta with { LogEpoch = 0, Commit = 0 }, Cib = state.Log.Cib },
         };
-        return FormationMachine.Gather(turn, next, view);
+        return FormationMachine.Gather(step, next, view);
     }
 
     /// <summary>Compares a member's CIB digest with the local one, and discards the log if a majority agrees on a
     /// different digest.</summary>
-    public static ReplicaState OnDigest(Turn turn, ReplicaState state, uint sender, ClusterMessage.Digest message)
+    public static ReplicaState OnDigest(
+        StepContext step, ReplicaState state, uint sender, ClusterMessage.Digest message)
     {
         if (state.Compared is not { } compared || compared.Index != message.Index || compared.Own == message.Value
             || state.Phase is not ReplicaPhase.Working working || working.View.Key != message.View
@@ -262,41 +266,41 @@ internal static class CommitMachine
             return state;
         }
 
-        turn.Note(
+        step.Log(
             LogLevel.ErrorLevel, $"the state at {message.Index} differs between this node and {state.NameOf(sender)}");
         var others = compared.Others.SetItem(sender, message.Value);
         var alike = others.Where(other => other.Value == message.Value).Select(other => other.Key);
         return VoteChecks.Votes(state, alike) >= VoteChecks.Quorum(state)
-            ? Diverge(turn, state, working.View)
+            ? Diverge(step, state, working.View)
             : state with { Compared = compared with { Others = others } };
     }
 
     /// <summary>Answers the proposals whose deadline has passed, and writes any entries that are still only in
     /// memory.</summary>
-    public static ReplicaState OnTime(Turn turn, ReplicaState state)
+    public static ReplicaState OnTime(StepContext step, ReplicaState state)
     {
-        foreach (var waiting in state.Waiting.Values.Where(waiting => turn.Now >= waiting.DeadlineAt).ToList())
+        foreach (var waiting in state.Waiting.Values.Where(waiting => step.Now >= waiting.DeadlineAt).ToList())
         {
             // A change that was sent may still be committed later, so it must not be reported as failed.
-            turn.Answer(waiting.RequestId, waiting.WasSent
+            step.Answer(waiting.RequestId, waiting.WasSent
                 ? new ChangeOutcome.Unknown(waiting.RequestId)
                 : new ChangeOutcome.Fail(WhyNot(state)) { IsLate = true });
             state = state with { Waiting = state.Waiting.Remove(waiting.RequestId) };
         }
 
-        return Persist(turn, state);
+        return Persist(step, state);
     }
 
     private static string WhyNot(ReplicaState state) =>
         state.Epoch is EpochState.Inactive inactive ? $"no change can be committed here: {inactive.Reason}" : "too late";
 
     // Group commit: only one batch is written at a time, and entries that arrive meanwhile go into the next batch.
-    private static ReplicaState Persist(Turn turn, ReplicaState state) =>
-        state.IsAppending || state.Phase is not ReplicaPhase.Working ? state : Flush(turn, state);
+    private static ReplicaState Persist(StepContext step, ReplicaState state) =>
+        state.IsAppending || state.Phase is not ReplicaPhase.Working ? state : Flush(step, state);
 
     /// <summary>Starts writing all entries that are only in memory. Also called before a promise, which must not report
     /// entries that a crash could lose.</summary>
-    public static ReplicaState Flush(Turn turn, ReplicaState state)
+    public static ReplicaState Flush(StepContext step, ReplicaState state)
     {
         if (state.Log.IssuedIndex >= state.Log.LastIndex)
         {
@@ -306,7 +310,7 @@ internal static class CommitMachine
         var (view, epoch) = state.Phase is ReplicaPhase.Working working ? (working.View.Key, working.Epoch) : ("", 0);
         var entries = state.Log.Entries.Skip((int)(state.Log.IssuedIndex - state.Log.SnapshotIndex)).ToValueList();
         var meta = state.Log.Meta with { Commit = state.Log.CommitIndex };
-        turn.Write(new StoreWrite.AppendEntries(entries, meta, view, epoch));
+        step.Write(new StoreWrite.AppendEntries(entries, meta, view, epoch));
         return state with
         {
             IsAppending = true,
@@ -315,12 +319,12 @@ internal static class CommitMachine
     }
 
     // Advances the commit index to the highest index that a quorum has on disk.
-    private static ReplicaState Commit(Turn turn, ReplicaState state)
+    private static ReplicaState Commit(StepContext step, ReplicaState state)
     {
         // A committed entry can change the set of voters, so count the acknowledgments again after each advance.
-        for (var reached = Reached(state); reached > state.Log.CommitIndex; reached = Reached(state))
+        for (var reached = QuorumIndex(state); reached > state.Log.CommitIndex; reached = QuorumIndex(state))
         {
-            state = Advance(turn, state, reached);
+            state = Advance(step, state, reached);
             if (state.Phase is not ReplicaPhase.Working)
             {
                 break;
@@ -332,7 +336,7 @@ internal static class CommitMachine
 
     /// <summary>Returns the highest index above the commit index that a quorum has on disk, or 0 if there is
     /// none.</summary>
-    private static long Reached(ReplicaState state)
+    private static long QuorumIndex(ReplicaState state)
     {
         var working = (ReplicaPhase.Working)state.Phase;
         var reached = 0L;
@@ -362,7 +366,7 @@ internal static class CommitMachine
 
     /// <summary>Applies the entries up to <paramref name="reached"/> to the CIB, notifies subscribers and answers
     /// waiting clients.</summary>
-    private static ReplicaState Advance(Turn turn, ReplicaState state, long reached)
+    private static ReplicaState Advance(StepContext step, ReplicaState state, long reached)
     {
         Must.Hold(reached > state.Log.CommitIndex && reached <= state.Log.LastIndex);
         var log = state.Log;
@@ -374,28 +378,28 @@ internal static class CommitMachine
             var entry = log.Entries[(int)(index - log.SnapshotIndex - 1)];
             if (!entry.TryRead(out var change, out var error))
             {
-                turn.Note(LogLevel.ErrorLevel, $"entry {index} cannot be read ({error}): this node stops voting");
+                step.Log(LogLevel.ErrorLevel, $"entry {index} cannot be read ({error}): this node stops voting");
                 return state with
                 {
                     Disk = DiskState.Failed,
-                    Phase = new ReplicaPhase.Unstable($"entry {index} cannot be read", turn.Now),
+                    Phase = new ReplicaPhase.Unstable($"entry {index} cannot be read", step.Now),
                 };
             }
 
             log = log.Commit(change!);
             changes.Add(new CommittedChange(
                 entry.Epoch, index, entry.RequestId, entry.Principal, change!, log.Refusals.GetValueOrDefault(index, "")));
-            if (change is CibChange.CheckDigest || index % turn.Config.EntriesBetweenDigests == 0)
+            if (change is CibChange.CheckDigest || index % step.Config.EntriesBetweenDigests == 0)
             {
                 compared = new DigestPoint(
                     index, CibCodec.Digest(log.Cib), ImmutableSortedDictionary<uint, string>.Empty);
-                turn.Send(new ClusterMessage.Digest(working.View.Key, working.Epoch, index, compared.Own));
+                step.Send(new ClusterMessage.Digest(working.View.Key, working.Epoch, index, compared.Own));
             }
 
             if (change is CibChange.StartEpoch started && started.Epoch == working.Epoch)
             {
                 working = working with { Start = started };
-                turn.Note(
+                step.Log(
                     LogLevel.InfoLevel,
                     $"epoch {started.Epoch} with {string.Join(", ", started.Members.Select(member => member.Node))}; "
                     + $"{started.Coordinator} coordinates");
@@ -404,48 +408,48 @@ internal static class CommitMachine
 
         var clock = changes.Select(committed => committed.Change).OfType<CibChange.StartEpoch>()
             .Where(start => start.Epoch == working.Epoch)
-            .Select(start => (TimeSpan?)ClockAfter(turn, state, start)).LastOrDefault() ?? state.Clock;
+            .Select(start => (TimeSpan?)ClockAfter(step, state, start)).LastOrDefault() ?? state.Clock;
         var hasStarted = ((ReplicaPhase.Working)state.Phase).Start is null && working.Start is not null;
         // Publish the new state before answering, so that a client that gets Ok can read its own change.
         var next = state with { Log = log, Phase = working, Compared = compared, Clock = clock };
-        turn.Moved(changes.ToValueList());
+        step.PublishState(changes.ToValueList());
         foreach (var waiting in next.Waiting.Values.ToList())
         {
-            if (Answered(turn, next, waiting) || (hasStarted && IsOver(turn, next, waiting)))
+            if (TryAnswer(step, next, waiting) || (hasStarted && TryFailStale(step, next, waiting)))
             {
                 next = next with { Waiting = next.Waiting.Remove(waiting.RequestId) };
             }
             else if (hasStarted)
             {
-                next = SendWaiting(turn, next, waiting);
+                next = SendWaiting(step, next, waiting);
             }
         }
 
-        next = Compact(turn, next);
-        return hasStarted && working.Start!.Members.All(member => member.Node != turn.Config.Self)
-            ? LeftOut(turn, next, working)
+        next = Compact(step, next);
+        return hasStarted && working.Start!.Members.All(member => member.Node != step.Config.Self)
+            ? LeftOut(step, next, working)
             : next;
     }
 
     /// <summary>Handles a committed epoch start that does not list this node as a member.</summary>
-    private static ReplicaState LeftOut(Turn turn, ReplicaState next, ReplicaPhase.Working working)
+    private static ReplicaState LeftOut(StepContext step, ReplicaState next, ReplicaPhase.Working working)
     {
-        if (working.Start!.Members.FirstOrDefault(member => member.Incarnation == turn.Config.Incarnation) is { } alias)
+        if (working.Start!.Members.FirstOrDefault(member => member.Incarnation == step.Config.Incarnation) is { } alias)
         {
             // The epoch lists this daemon under a different node name. A new epoch would do the same, so wait for a new
             // view.
-            var reason = EpochReasons.OtherName(turn.Config.Self, alias.Node);
-            turn.Note(LogLevel.WarningLevel, reason);
-            return next with { Phase = new ReplicaPhase.Unstable(reason, turn.Now) };
+            var reason = EpochReasons.OtherName(step.Config.Self, alias.Node);
+            step.Log(LogLevel.WarningLevel, reason);
+            return next with { Phase = new ReplicaPhase.Unstable(reason, step.Now) };
         }
 
-        turn.Note(LogLevel.InfoLevel, $"epoch {working.Epoch} began without this node; it wants to be in the next one");
-        return FormationMachine.Gather(turn, next, working.View);
+        step.Log(LogLevel.InfoLevel, $"epoch {working.Epoch} began without this node; it wants to be in the next one");
+        return FormationMachine.Gather(step, next, working.View);
     }
 
     /// <summary>Answers a proposal if its entry is committed and this node is active. Returns true if it was
     /// answered.</summary>
-    private static bool Answered(Turn turn, ReplicaState state, WaitingProposal waiting)
+    private static bool TryAnswer(StepContext step, ReplicaState state, WaitingProposal waiting)
     {
         if (!state.Log.Requests.TryGetValue(waiting.RequestId, out var index)
             || index > state.Log.CommitIndex
@@ -454,7 +458,7 @@ internal static class CommitMachine
             return false;
         }
 
-        turn.Answer(waiting.RequestId, state.Log.Refusals.TryGetValue(index, out var refusal)
+        step.Answer(waiting.RequestId, state.Log.Refusals.TryGetValue(index, out var refusal)
             ? new ChangeOutcome.Fail(refusal)
             : new ChangeOutcome.Ok(active.Number, index));
         return true;
@@ -462,19 +466,19 @@ internal static class CommitMachine
 
     // Fails a proposal that is restricted to an epoch that has ended and that is not in the log. Such a change can
     // never be committed. Returns true if the proposal was answered.
-    private static bool IsOver(Turn turn, ReplicaState state, WaitingProposal waiting)
+    private static bool TryFailStale(StepContext step, ReplicaState state, WaitingProposal waiting)
     {
-        if (waiting.OnlyIn == 0 || state.Log.Requests.ContainsKey(waiting.RequestId)
-            || (state.Phase is ReplicaPhase.Working working && working.Epoch == waiting.OnlyIn))
+        if (waiting.OnlyInEpoch == 0 || state.Log.Requests.ContainsKey(waiting.RequestId)
+            || (state.Phase is ReplicaPhase.Working working && working.Epoch == waiting.OnlyInEpoch))
         {
             return false;
         }
 
-        turn.Answer(waiting.RequestId, new ChangeOutcome.Fail("its epoch is over") { IsLate = true });
+        step.Answer(waiting.RequestId, new ChangeOutcome.Fail("its epoch is over") { IsLate = true });
         return true;
     }
 
-    private static ReplicaState SendWaiting(Turn turn, ReplicaState state, WaitingProposal waiting)
+    private static ReplicaState SendWaiting(StepContext step, ReplicaState state, WaitingProposal waiting)
     {
         if (state.Phase is not ReplicaPhase.Working { Start: not null } working
             || state.Log.Requests.ContainsKey(waiting.RequestId))
@@ -483,12 +487,12 @@ internal static class CommitMachine
         }
 
         var sent = state with { Waiting = state.Waiting.SetItem(waiting.RequestId, waiting with { WasSent = true }) };
-        if (working.Sequencer == state.Local!.Value.NodeId)
+        if (working.Leader == state.Local!.Value.NodeId)
         {
-            return Order(turn, sent, waiting.RequestId, waiting.Principal, waiting.Change);
+            return AssignIndex(step, sent, waiting.RequestId, waiting.Principal, waiting.Change);
         }
 
-        turn.Send(new ClusterMessage.Operation(
+        step.Send(new ClusterMessage.Operation(
             working.View.Key, working.Epoch, waiting.RequestId, waiting.Principal, waiting.Change));
         return sent;
     }
@@ -509,9 +513,9 @@ internal static class CommitMachine
     // Returns the offset of the cluster clock after an epoch starts. The start entry has only whole seconds, so a node
     // whose clock is within a second of it keeps its own offset. Otherwise rounding errors would add up to half an hour
     // over thousands of epochs.
-    private static TimeSpan ClockAfter(Turn turn, ReplicaState state, CibChange.StartEpoch start)
+    private static TimeSpan ClockAfter(StepContext step, ReplicaState state, CibChange.StartEpoch start)
     {
-        var named = MiddleOf(start.At) - turn.Now;
+        var named = MiddleOf(start.At) - step.Now;
         return state.Clock is { } clock && (clock - named).Duration() <= s_second ? clock : named;
     }
 
@@ -522,16 +526,16 @@ internal static class CommitMachine
     // Returns the cluster time for a new epoch. The clock continues from the previous epoch. After a full cluster
     // restart it is this host's wall clock, but never earlier than the membership times in the log. A wrong or jumping
     // wall clock therefore expires nothing and causes no fencing.
-    private static long ClockOf(Turn turn, ReplicaState state)
+    private static long ClockOf(StepContext step, ReplicaState state)
     {
         if (state.Clock is { } clock)
         {
-            return (long)(clock + turn.Now).TotalSeconds;
+            return (long)(clock + step.Now).TotalSeconds;
         }
 
         var nodes = BaseState(state).Status.Nodes;
         return Math.Max(
-            turn.Config.WallSeconds(turn.Now),
+            step.Config.WallSeconds(step.Now),
             nodes.SelectMany(node => (long[])[node.MemberSince, node.ProcessSince]).DefaultIfEmpty(0).Max());
     }
 
@@ -545,17 +549,17 @@ internal static class CommitMachine
 
     /// <summary>Replaces the committed entries with a snapshot once there are enough of them and all are on the local
     /// disk.</summary>
-    private static ReplicaState Compact(Turn turn, ReplicaState state)
+    private static ReplicaState Compact(StepContext step, ReplicaState state)
     {
         var log = state.Log;
-        if (log.CommitIndex - log.SnapshotIndex < turn.Config.EntriesBeforeSnapshot || state.IsAppending
+        if (log.CommitIndex - log.SnapshotIndex < step.Config.EntriesBeforeSnapshot || state.IsAppending
             || log.DurableIndex < log.CommitIndex)
         {
             return state;
         }
 
         var compacted = log.Compact();
-        turn.Write(new StoreWrite.CompactTo(new LogSnapshot(
+        step.Write(new StoreWrite.CompactTo(new LogSnapshot(
             compacted.SnapshotIndex, log.Meta.LogEpoch, compacted.SnapshotHash, SnapshotCodec.Encode(compacted))));
         return state with { Log = compacted };
     }

@@ -11,7 +11,7 @@ internal static class DatabaseFile
 
     /// <summary>Creates the database file if it is missing, and sets mode 0600 on it and on its WAL and shared-memory
     /// files.</summary>
-    public static void CloseToOthers(string path)
+    public static void RestrictToOwner(string path)
     {
         if (!File.Exists(path))
         {

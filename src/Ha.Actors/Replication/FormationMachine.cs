@@ -36,40 +36,41 @@ namespace Ha.Actors.Replication;
 /// </remarks>
 internal static class FormationMachine
 {
-    private const int MostTries = 3;
+    private const int MaxAttempts = 3;
 
     /// <summary>Starts a formation: leaves the current epoch, sends this node's status and waits for the statuses of
     /// the other members.</summary>
     /// <remarks>Each status counts for one formation only. A status that was used for an earlier epoch in the same view
     /// is out of date.</remarks>
-    public static ReplicaState Gather(Turn turn, ReplicaState state, LinkView view)
+    public static ReplicaState Gather(StepContext step, ReplicaState state, LinkView view)
     {
-        turn.Send(StatusOf(turn, state, view, isQuestion: true));
+        step.Send(StatusOf(step, state, view, isQuestion: true));
         var known = state.Phase is ReplicaPhase.Gathering before && before.View.Key == view.Key
-            ? before.Statuses.SetItems(state.Heard)
-            : state.Heard;
+            ? before.Statuses.SetItems(state.PendingStatuses)
+            : state.PendingStatuses;
         known = state.Local is { } local ? known.Remove(local.NodeId) : known;
         return state with
         {
-            Heard = ImmutableSortedDictionary<uint, ClusterMessage.Status>.Empty,
+            PendingStatuses = ImmutableSortedDictionary<uint, ClusterMessage.Status>.Empty,
             Phase = new ReplicaPhase.Gathering(
                 view, known.RemoveRange(known.Where(heard => heard.Value.View != view.Key
-                    || IsStranger(state, heard.Value)).Select(heard => heard.Key)),
-                turn.Now, [], null, turn.Now),
+                    || IsFromOtherCluster(state, heard.Value)).Select(heard => heard.Key)),
+                step.Now, [], null, step.Now),
         };
     }
 
     /// <summary>Records a member's status. During the status exchange this may lead to a proposal; later it is a
     /// request for a new epoch.</summary>
-    public static ReplicaState OnStatus(Turn turn, ReplicaState before, uint sender, ClusterMessage.Status message)
+    public static ReplicaState OnStatus(
+        StepContext step, ReplicaState before, uint sender, ClusterMessage.Status message)
     {
         // A node that has just started takes the cluster clock from the first peer that has it.
         if (before.Clock is null && message.Seconds > 0)
         {
-            before = before with { Clock = CommitMachine.MiddleOf(message.Seconds) - turn.Now };
+            before = before with { Clock = CommitMachine.MiddleOf(message.Seconds) - step.Now };
         }
 
-        var state = before with { Heard = before.Heard.SetItem(sender, message) };
+        var state = before with { PendingStatuses = before.PendingStatuses.SetItem(sender, message) };
         if (state.Phase.CurrentView is not { IsQuorate: true } view)
         {
             return state;
@@ -82,9 +83,9 @@ internal static class FormationMachine
             return state;
         }
 
-        if (IsStranger(state, message))
+        if (IsFromOtherCluster(state, message))
         {
-            turn.Note(
+            step.Log(
                 LogLevel.WarningLevel,
                 $"{state.NameOf(sender)} belongs to another cluster ({message.ClusterId}); this one is {state.Log.Meta.ClusterId}. "
                 + "If it was moved here on purpose, empty its /var/lib/ha");
@@ -95,26 +96,26 @@ internal static class FormationMachine
         {
             // The sender needs a new epoch (it was late, restarted or missed an entry), unless it is part of the
             // formation in progress.
-            return IsPart(state.Phase, sender) ? state : OnWish(turn, state, view, sender, message);
+            return IsParticipant(state.Phase, sender) ? state : OnEpochRequest(step, state, view, sender, message);
         }
 
         if (message.IsQuestion && sender != state.Local?.NodeId && gathering.Statuses.ContainsKey(sender))
         {
-            turn.Send(StatusOf(turn, state, view, isQuestion: false));
+            step.Send(StatusOf(step, state, view, isQuestion: false));
         }
 
         var next = before with
         {
             Phase = gathering with { Statuses = gathering.Statuses.SetItem(sender, message) },
         };
-        return Decide(turn, next);
+        return Decide(step, next);
     }
 
     /// <summary>Records that a node is confirmed to run no resources, and retries the formation with that node in the
     /// fence basis.</summary>
-    public static ReplicaState OnFenceBasis(Turn turn, ReplicaState state, string node)
+    public static ReplicaState OnFenceBasis(StepContext step, ReplicaState state, string node)
     {
-        if (node == turn.Config.Self)
+        if (node == step.Config.Self)
         {
             // A node that cannot write its log and has stopped all resources reports that in its status. Its peers then
             // need not wait for it or fence it.
@@ -122,7 +123,7 @@ internal static class FormationMachine
             {
                 HasStoppedAll = true,
                 WasActive = false,
-                Phase = new ReplicaPhase.Unstable("the log cannot be written; everything here was stopped", turn.Now),
+                Phase = new ReplicaPhase.Unstable("the log cannot be written; everything here was stopped", step.Now),
             };
         }
 
@@ -132,14 +133,15 @@ internal static class FormationMachine
         }
 
         var meta = state.Log.Meta with { FenceBasis = state.Log.Meta.FenceBasis.Add(node) };
-        turn.Write(new StoreWrite.SaveMeta(meta));
+        step.Write(new StoreWrite.SaveMeta(meta));
         var next = state with { Log = state.Log with { Meta = meta } };
-        return next.Phase is ReplicaPhase.Gathering gathering ? Gather(turn, next, gathering.View) : next;
+        return next.Phase is ReplicaPhase.Gathering gathering ? Gather(step, next, gathering.View) : next;
     }
 
     /// <summary>Promises the proposed epoch, or refuses it if this node has already promised the same or a higher
     /// one.</summary>
-    public static ReplicaState OnProposal(Turn turn, ReplicaState state, uint sender, ClusterMessage.Propose message)
+    public static ReplicaState OnProposal(
+        StepContext step, ReplicaState state, uint sender, ClusterMessage.Propose message)
     {
         if (state.Phase.CurrentView is not { IsQuorate: true } view || message.View != view.Key
             || state.Local is not { } local || !message.Participants.Contains(local.NodeId)
@@ -169,23 +171,23 @@ internal static class FormationMachine
         // At most one promise per epoch. This is what limits an epoch to one leader.
         if (message.Epoch <= meta.Promised)
         {
-            turn.Send(new ClusterMessage.Refuse(view.Key, message.Epoch, meta.Promised));
+            step.Send(new ClusterMessage.Refuse(view.Key, message.Epoch, meta.Promised));
             return state;
         }
 
         // Writes are ordered, so every entry that the promise reports reaches the disk before the promise does. The
         // promise is sent only from OnPromiseSaved.
-        var flushed = CommitMachine.Flush(turn, state);
+        var flushed = CommitMachine.Flush(step, state);
         var promised = flushed.Log.Meta with { Promised = message.Epoch, ClusterId = message.ClusterId };
         Must.Hold(promised.Promised > meta.Promised);
         Must.Hold(flushed.Log.IssuedIndex == flushed.Log.LastIndex);
-        turn.Write(new StoreWrite.SavePromise(promised, view.Key));
+        step.Write(new StoreWrite.SavePromise(promised, view.Key));
         return flushed with
         {
             Log = flushed.Log with { Meta = promised },
             Phase = new ReplicaPhase.Promising(
                 view, message.Epoch, sender, message.Participants, message.Learners, message.FenceBasis,
-                ImmutableSortedDictionary<uint, ClusterMessage.Promise>.Empty, turn.Now)
+                ImmutableSortedDictionary<uint, ClusterMessage.Promise>.Empty, step.Now)
             {
                 BasisEpoch = message.BasisEpoch,
                 Tries = state.Phase is ReplicaPhase.Promising before && before.Proposer == sender
@@ -196,14 +198,14 @@ internal static class FormationMachine
 
     /// <summary>Sends the promise once it is on disk, unless the node has moved to another view or epoch
     /// meanwhile.</summary>
-    public static ReplicaState OnPromiseSaved(Turn turn, ReplicaState state, StoreWrite.SavePromise saved)
+    public static ReplicaState OnPromiseSaved(StepContext step, ReplicaState state, StoreWrite.SavePromise saved)
     {
         if (state.Phase is ReplicaPhase.Promising promising && promising.View.Key == saved.View
             && promising.Epoch == saved.Meta.Promised)
         {
             Must.Hold(state.Log.IssuedIndex == state.Log.LastIndex);
-            turn.Send(new ClusterMessage.Promise(
-                saved.View, promising.Epoch, promising.Proposer, turn.Config.Incarnation, state.Log.Position));
+            step.Send(new ClusterMessage.Promise(
+                saved.View, promising.Epoch, promising.Proposer, step.Config.Incarnation, state.Log.Position));
         }
 
         return state;
@@ -211,7 +213,8 @@ internal static class FormationMachine
 
     /// <summary>Records a promise made to this node's proposer. The proposer closes the set once all participants have
     /// promised.</summary>
-    public static ReplicaState OnPromise(Turn turn, ReplicaState state, uint sender, ClusterMessage.Promise message)
+    public static ReplicaState OnPromise(
+        StepContext step, ReplicaState state, uint sender, ClusterMessage.Promise message)
     {
         if (state.Phase is not ReplicaPhase.Promising promising || !Matches(promising, message.View, message.Epoch)
             || message.Proposer != promising.Proposer)
@@ -222,44 +225,44 @@ internal static class FormationMachine
         var next = promising with { Promises = promising.Promises.SetItem(sender, message) };
         if (IsProposer(state, next) && next.Participants.All(next.Promises.ContainsKey))
         {
-            turn.Send(CloseOf(next));
+            step.Send(CloseOf(next));
         }
 
         return state with { Phase = next };
     }
 
     /// <summary>On the proposer, retries with a higher epoch after a refusal.</summary>
-    public static ReplicaState OnRefusal(Turn turn, ReplicaState state, ClusterMessage.Refuse message)
+    public static ReplicaState OnRefusal(StepContext step, ReplicaState state, ClusterMessage.Refuse message)
     {
         if (state.Phase is ReplicaPhase.Promising promising && Matches(promising, message.View, message.Epoch)
-            && IsProposer(state, promising) && message.Promised >= Math.Max(promising.Epoch, promising.Higher))
+            && IsProposer(state, promising) && message.Promised >= Math.Max(promising.Epoch, promising.RetryEpoch))
         {
-            if (promising.Tries >= MostTries)
+            if (promising.Tries >= MaxAttempts)
             {
                 // Another node keeps proposing too, and neither has the other's status. Restart the status exchange.
-                return Gather(turn, state, promising.View);
+                return Gather(step, state, promising.View);
             }
 
             // Several nodes may refuse at once. Remember the higher epoch, so that one new proposal answers all of
             // them.
-            turn.Send(new ClusterMessage.Propose(
+            step.Send(new ClusterMessage.Propose(
                 promising.View.Key, message.Promised + 1, state.Log.Meta.ClusterId, promising.Participants,
                 promising.Learners, promising.FenceBasis, promising.BasisEpoch));
-            return state with { Phase = promising with { Higher = message.Promised + 1 } };
+            return state with { Phase = promising with { RetryEpoch = message.Promised + 1 } };
         }
 
         return state;
     }
 
     /// <summary>Validates the proposer's final list of promises and starts adopting the base.</summary>
-    public static ReplicaState OnClose(Turn turn, ReplicaState state, uint sender, ClusterMessage.Close message)
+    public static ReplicaState OnClose(StepContext step, ReplicaState state, uint sender, ClusterMessage.Close message)
     {
         if (state.Phase is ReplicaPhase.Working { View: var view, Epoch: var epoch } && view.Key == message.View
             && message.Epoch > epoch)
         {
             // The other members formed a later epoch without this node, so its current epoch is over.
-            turn.Note(LogLevel.InfoLevel, $"epoch {message.Epoch} follows without this node; it wants to be in the next one");
-            return Gather(turn, state, view);
+            step.Log(LogLevel.InfoLevel, $"epoch {message.Epoch} follows without this node; it wants to be in the next one");
+            return Gather(step, state, view);
         }
 
         if (state.Phase is not ReplicaPhase.Promising heard || !Matches(heard, message.View, message.Epoch)
@@ -271,10 +274,10 @@ internal static class FormationMachine
         // The listed promise must come from this incarnation and describe the current log, because the base and the
         // transfer are computed from it.
         if (!message.Promises.Any(promise => promise.Node == state.Local!.Value.NodeId
-            && promise.Incarnation == turn.Config.Incarnation && promise.Log.Hash == state.Log.LastHash.Hex))
+            && promise.Incarnation == step.Config.Incarnation && promise.Log.Hash == state.Log.LastHash.Hex))
         {
-            turn.Note(LogLevel.InfoLevel, $"epoch {message.Epoch} was closed without this node; it wants to be in the next one");
-            return Gather(turn, state, heard.View);
+            step.Log(LogLevel.InfoLevel, $"epoch {message.Epoch} was closed without this node; it wants to be in the next one");
+            return Gather(step, state, heard.View);
         }
 
         var promising = heard with
@@ -286,38 +289,38 @@ internal static class FormationMachine
         };
         if (!MayClose(state, promising))
         {
-            turn.Note(LogLevel.WarningLevel, $"epoch {promising.Epoch} was closed without enough promises; trying again");
-            return Gather(turn, state, promising.View);
+            step.Log(LogLevel.WarningLevel, $"epoch {promising.Epoch} was closed without enough promises; trying again");
+            return Gather(step, state, promising.View);
         }
 
-        return AdoptionMachine.Begin(turn, state, promising);
+        return AdoptionMachine.Begin(step, state, promising);
     }
 
     /// <summary>Handles the timeouts of a formation: resends the status, closes without slow participants, or starts
     /// over.</summary>
-    public static ReplicaState OnTime(Turn turn, ReplicaState state)
+    public static ReplicaState OnTime(StepContext step, ReplicaState state)
     {
         switch (state.Phase)
         {
             case ReplicaPhase.Gathering gathering:
-                var resent = turn.Now - gathering.SentAt >= turn.Config.StatusTimeout * 4
+                var resent = step.Now - gathering.SentAt >= step.Config.StatusTimeout * 4
                     && state.Disk != DiskState.Failed
-                    ? Resend(turn, state, gathering)
+                    ? Resend(step, state, gathering)
                     : state;
-                return Decide(turn, resent);
-            case ReplicaPhase.Promising promising when turn.Now - promising.Since >= turn.Config.StatusTimeout:
+                return Decide(step, resent);
+            case ReplicaPhase.Promising promising when step.Now - promising.Since >= step.Config.StatusTimeout:
                 if (IsProposer(state, promising) && MayClose(state, promising)
-                    && turn.Now - promising.Since < turn.Config.StatusTimeout * 2)
+                    && step.Now - promising.Since < step.Config.StatusTimeout * 2)
                 {
-                    turn.Send(CloseOf(promising));
+                    step.Send(CloseOf(promising));
                     return state;
                 }
 
-                return turn.Now - promising.Since >= turn.Config.StatusTimeout * 3
-                    ? Gather(turn, state, promising.View)
+                return step.Now - promising.Since >= step.Config.StatusTimeout * 3
+                    ? Gather(step, state, promising.View)
                     : state;
             case ReplicaPhase.Adopting adopting:
-                return AdoptionMachine.OnTime(turn, state, adopting);
+                return AdoptionMachine.OnTime(step, state, adopting);
             default:
                 return state;
         }
@@ -325,7 +328,7 @@ internal static class FormationMachine
 
     // Proposes an epoch once all expected statuses have arrived or the wait has timed out, the votes suffice, and it is
     // this node's turn. Without enough votes, requests fencing where that would help.
-    private static ReplicaState Decide(Turn turn, ReplicaState state)
+    private static ReplicaState Decide(StepContext step, ReplicaState state)
     {
         if (state.Phase is not ReplicaPhase.Gathering gathering || state.Disk == DiskState.Failed
             || state.Local is not { } local
@@ -334,12 +337,12 @@ internal static class FormationMachine
             return state; // Without its own status, this node would count itself as missing.
         }
 
-        var waited = turn.Now - gathering.Since;
-        var (answered, learners) = VoteChecks.WhoCounts(state, gathering.Statuses);
+        var waited = step.Now - gathering.Since;
+        var (answered, learners) = VoteChecks.ClassifyMembers(state, gathering.Statuses);
         var voters = answered.Where(node => !learners.Contains(node)).ToList();
         var isComplete = gathering.View.Members.All(member =>
-            gathering.Statuses.ContainsKey(member.NodeId) || !state.Knows(member.NodeId));
-        if ((!isComplete && waited < turn.Config.StatusTimeout) || voters.Count == 0)
+            gathering.Statuses.ContainsKey(member.NodeId) || !state.HasNode(member.NodeId));
+        if ((!isComplete && waited < step.Config.StatusTimeout) || voters.Count == 0)
         {
             return state;
         }
@@ -358,9 +361,9 @@ internal static class FormationMachine
             .Order(StringComparer.Ordinal)
             .ToValueList();
         var isKnown = gathering.Statuses.Any(status => status.Value.Log.Epoch > 0 && !learners.Contains(status.Key));
-        if (!VoteChecks.MayForm(state, voters, basis) && !VoteChecks.IsEveryone(state, answered, isKnown))
+        if (!VoteChecks.MayForm(state, voters, basis) && !VoteChecks.HasAllVoters(state, answered, isKnown))
         {
-            return AskForFencing(turn, state, gathering, answered, basis);
+            return AskForFencing(step, state, gathering, answered, basis);
         }
 
         state = Blocked(state, gathering, "");
@@ -369,7 +372,7 @@ internal static class FormationMachine
         // fenced.
         var isCold = !gathering.Statuses.Values.Any(status => status.WasActive);
         var isWhole = VoteChecks.Missing(state, answered, basis).IsEmpty;
-        var coldTimeout = ColdTimeoutOf(turn, state);
+        var coldTimeout = ColdTimeoutOf(step, state);
         if (isCold && !isWhole && waited < coldTimeout)
         {
             return state;
@@ -379,23 +382,24 @@ internal static class FormationMachine
         // later.
         var rank = voters.Count(node => node < state.Local!.Value.NodeId);
         var turnAt = (isCold && !isWhole ? coldTimeout : isComplete ? TimeSpan.Zero
-            : turn.Config.StatusTimeout)
-            + (turn.Config.StatusTimeout * rank);
-        var isOut = gathering.ProposedAt is { } at && turn.Now - at < turn.Config.StatusTimeout;
+            : step.Config.StatusTimeout)
+            + (step.Config.StatusTimeout * rank);
+        var isOut = gathering.ProposedAt is { } at && step.Now - at < step.Config.StatusTimeout;
         return isOut || !voters.Contains(state.Local!.Value.NodeId) || waited < turnAt
             ? state
-            : Propose(turn, state, gathering, answered, learners, basis);
+            : Propose(step, state, gathering, answered, learners, basis);
     }
 
     // Returns how long the first epoch after a full cluster restart waits for missing nodes. Administrators raise
     // dc-deadtime so that hosts that boot slowly are not fenced.
-    private static TimeSpan ColdTimeoutOf(Turn turn, ReplicaState state) =>
+    private static TimeSpan ColdTimeoutOf(StepContext step, ReplicaState state) =>
         state.Log.Cib.Configuration.Property("dc-deadtime") is { } text
         && HoconUnits.TryDuration(text, "s", out var time).Length == 0
-            ? time : turn.Config.ColdTimeout;
+            ? time : step.Config.ColdTimeout;
 
     private static ReplicaState Propose(
-        Turn turn, ReplicaState state, ReplicaPhase.Gathering gathering, List<uint> answered, ValueList<uint> learners,
+        StepContext step, ReplicaState state, ReplicaPhase.Gathering gathering, List<uint> answered,
+        ValueList<uint> learners,
         ValueList<string> basis)
     {
         Must.Hold(state.Disk != DiskState.Failed);
@@ -406,33 +410,34 @@ internal static class FormationMachine
             .OrderByDescending(known => known.Epoch)
             .ThenBy(known => known.Id, StringComparer.Ordinal)
             .Select(known => known.Id)
-            .FirstOrDefault() ?? turn.Config.NewClusterId;
+            .FirstOrDefault() ?? step.Config.NewClusterId;
         var epoch = 1 + gathering.Statuses.Values.Select(status => status.Promised)
             .Append(state.Log.Meta.Promised).Max();
         var basisEpoch = gathering.Statuses.Values.Select(status => status.Log.Epoch)
             .Append(state.Log.Meta.LogEpoch).Max();
-        turn.Send(new ClusterMessage.Propose(
+        step.Send(new ClusterMessage.Propose(
             gathering.View.Key, epoch, clusterId, answered.ToValueList(), learners, basis, basisEpoch));
-        return state with { Phase = gathering with { ProposedAt = turn.Now } };
+        return state with { Phase = gathering with { ProposedAt = step.Now } };
     }
 
     /// <summary>Records why no epoch can form, and requests fencing of the missing voters if that would let the present
     /// ones proceed.</summary>
     private static ReplicaState AskForFencing(
-        Turn turn, ReplicaState state, ReplicaPhase.Gathering gathering, List<uint> answered, ValueList<string> basis)
+        StepContext step, ReplicaState state, ReplicaPhase.Gathering gathering, List<uint> answered,
+        ValueList<string> basis)
     {
         // A node that is in the view but is silent or cannot write, or whose host is up without a daemon, may be
         // restarting. Give it time before fencing it.
-        var waited = turn.Now - state.InactiveSince;
-        bool IsComing(string name) =>
-            (waited < turn.Config.SilentMemberTimeout
+        var waited = step.Now - state.InactiveSince;
+        bool MayBeRestarting(string name) =>
+            (waited < step.Config.SilentMemberTimeout
                 && gathering.View.Members.Any(member => state.NameOf(member.NodeId) == name))
-            || (waited < turn.Config.AbsentProgramTimeout
+            || (waited < step.Config.AbsentDaemonTimeout
                 && state.Quorum?.Nodes.Any(host => state.NameOf(host) == name) is true);
         state = Blocked(state, gathering, EpochReasons.WithoutVotes(state, answered, basis));
         gathering = (ReplicaPhase.Gathering)state.Phase;
         var missing = VoteChecks.Missing(state, answered, basis)
-            .Where(name => name != turn.Config.Self && !IsComing(name))
+            .Where(name => name != step.Config.Self && !MayBeRestarting(name))
             .ToValueList();
         // Never fence from a minority, or from a daemon that has not been in an epoch: the missing nodes may be the
         // working cluster.
@@ -442,14 +447,14 @@ internal static class FormationMachine
             return state;
         }
 
-        turn.NeedsFencing(missing);
+        step.NeedsFencing(missing);
         return state with { Phase = gathering with { AskedForFencing = missing } };
     }
 
-    private static ReplicaState Resend(Turn turn, ReplicaState state, ReplicaPhase.Gathering gathering)
+    private static ReplicaState Resend(StepContext step, ReplicaState state, ReplicaPhase.Gathering gathering)
     {
-        turn.Send(StatusOf(turn, state, gathering.View, isQuestion: true));
-        return state with { Phase = gathering with { SentAt = turn.Now } };
+        step.Send(StatusOf(step, state, gathering.View, isQuestion: true));
+        return state with { Phase = gathering with { SentAt = step.Now } };
     }
 
     private static ReplicaState Blocked(ReplicaState state, ReplicaPhase.Gathering gathering, string obstacle) =>
@@ -458,33 +463,33 @@ internal static class FormationMachine
     // Starts a new formation at a member's request, with a rate limit per member. A member that missed something needs
     // only a few new epochs. One that keeps asking fits into none and would keep the others from working, so it is
     // ignored for a while and retries later.
-    private static ReplicaState OnWish(
-        Turn turn, ReplicaState state, LinkView view, uint sender, ClusterMessage.Status message)
+    private static ReplicaState OnEpochRequest(
+        StepContext step, ReplicaState state, LinkView view, uint sender, ClusterMessage.Status message)
     {
-        var before = state.Wishes.GetValueOrDefault(sender);
+        var before = state.EpochRequests.GetValueOrDefault(sender);
         var count = before.View != view.Key ? 0
-            : Math.Max(0, before.Count - (int)((turn.Now - before.At) / turn.Config.WishInterval));
-        if (count >= turn.Config.MostWishes)
+            : Math.Max(0, before.Count - (int)((step.Now - before.At) / step.Config.EpochRequestInterval));
+        if (count >= step.Config.MaxEpochRequests)
         {
             return state;
         }
 
-        if (count + 1 == turn.Config.MostWishes)
+        if (count + 1 == step.Config.MaxEpochRequests)
         {
-            turn.Note(
+            step.Log(
                 LogLevel.WarningLevel,
                 $"{state.NameOf(sender)} wants a new epoch again and again: the others go on without it for a while. Does its ha "
                 + "have the name that corosync.conf has for it?");
         }
 
-        var wishes = state.Wishes.SetItem(sender, new EpochWishes(view.Key, count + 1, turn.Now));
-        return Restart(turn, state with { Wishes = wishes }, view, sender, message);
+        var wishes = state.EpochRequests.SetItem(sender, new EpochRequestLimit(view.Key, count + 1, step.Now));
+        return Restart(step, state with { EpochRequests = wishes }, view, sender, message);
     }
 
     private static ReplicaState Restart(
-        Turn turn, ReplicaState state, LinkView view, uint sender, ClusterMessage.Status message)
+        StepContext step, ReplicaState state, LinkView view, uint sender, ClusterMessage.Status message)
     {
-        var next = Gather(turn, state, view);
+        var next = Gather(step, state, view);
         var gathering = (ReplicaPhase.Gathering)next.Phase;
         return next with { Phase = gathering with { Statuses = gathering.Statuses.SetItem(sender, message) } };
     }
@@ -494,21 +499,22 @@ internal static class FormationMachine
             .Select(promise => new ClosedPromise(promise.Key, promise.Value.Incarnation, promise.Value.Log))
             .ToValueList());
 
-    public static ClusterMessage.Status StatusOf(Turn turn, ReplicaState state, LinkView view, bool isQuestion) => new(
-        view.Key, turn.Config.Incarnation, state.Log.Meta.ClusterId, state.Log.Meta.Promised, state.Log.Position,
+    public static ClusterMessage.Status StatusOf(
+        StepContext step, ReplicaState state, LinkView view, bool isQuestion) => new(
+        view.Key, step.Config.Incarnation, state.Log.Meta.ClusterId, state.Log.Meta.Promised, state.Log.Position,
         state.WasActive, state.Disk,
         state is { Disk: DiskState.Failed, HasStoppedAll: true }
-            ? state.Log.Meta.FenceBasis.Add(turn.Config.Self) : state.Log.Meta.FenceBasis,
+            ? state.Log.Meta.FenceBasis.Add(step.Config.Self) : state.Log.Meta.FenceBasis,
         isQuestion,
-        state.Clock is { } clock ? (long)(clock + turn.Now).TotalSeconds : 0);
+        state.Clock is { } clock ? (long)(clock + step.Now).TotalSeconds : 0);
 
     // Returns true if the sender belongs to a different cluster. A node that has never adopted an epoch's base belongs
     // to no cluster yet, even if it has promised one.
-    private static bool IsStranger(ReplicaState state, ClusterMessage.Status message) =>
+    private static bool IsFromOtherCluster(ReplicaState state, ClusterMessage.Status message) =>
         state.Log.Meta.LogEpoch > 0 && message.Log.Epoch > 0
         && message.ClusterId != state.Log.Meta.ClusterId;
 
-    private static bool IsPart(ReplicaPhase phase, uint sender) => phase switch
+    private static bool IsParticipant(ReplicaPhase phase, uint sender) => phase switch
     {
         ReplicaPhase.Promising promising => promising.Participants.Contains(sender),
         ReplicaPhase.Adopting adopting => adopting.Promises.ContainsKey(sender),
@@ -516,13 +522,13 @@ internal static class FormationMachine
     };
 
     private static bool MayClose(ReplicaState state, ReplicaPhase.Promising promising) =>
-        VoteChecks.MayForm(state, Counting(promising), promising.FenceBasis)
-        || VoteChecks.IsEveryone(state, [.. promising.Promises.Keys], promising.Promises.Any(promise =>
+        VoteChecks.MayForm(state, PromisedVoters(promising), promising.FenceBasis)
+        || VoteChecks.HasAllVoters(state, [.. promising.Promises.Keys], promising.Promises.Any(promise =>
             promise.Value.Log.Epoch > 0 && !promising.Learners.Contains(promise.Key)));
 
     // Returns the nodes whose promises count as votes. A learner may have lost earlier promises and entries, so its
     // promise proves nothing about earlier epochs.
-    private static List<uint> Counting(ReplicaPhase.Promising promising) =>
+    private static List<uint> PromisedVoters(ReplicaPhase.Promising promising) =>
         [.. promising.Promises.Keys.Where(node => !promising.Learners.Contains(node))];
 
     private static bool IsProposer(ReplicaState state, ReplicaPhase.Promising promising) =>

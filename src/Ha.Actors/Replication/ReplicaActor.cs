@@ -23,7 +23,7 @@ namespace Ha.Actors.Replication;
 /// back. A hung corosync reports no error, and the node would otherwise consider itself active indefinitely.</para>
 /// <para>Malformed messages are dropped and counted. They never change the state.</para>
 /// </remarks>
-public sealed partial class ReplicaActor(NodeHands hands) : UntypedActor, IWithTimers
+public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithTimers
 {
     /// <summary>The maximum number of this node's message parts that are sent but not yet delivered back. The limit
     /// keeps a large transfer from delaying other nodes' messages.</summary>
@@ -31,19 +31,19 @@ public sealed partial class ReplicaActor(NodeHands hands) : UntypedActor, IWithT
 
     private static readonly TimeSpan s_reopenInterval = TimeSpan.FromSeconds(5);
 
-    private readonly ReplicaConfig _config = hands.Config;
+    private readonly ReplicaConfig _config = ports.Config;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly PartCollector _parts = new();
-    private readonly ContactDesk _contacts = new();
+    private readonly QuorumHeartbeat _heartbeats = new();
     /// <summary>Writes that have not started yet, in the order of issue. They are dropped after a failed
     /// write.</summary>
     private readonly Queue<StoreWrite> _writes = new();
     private readonly Queue<byte[]> _unsent = new();
     /// <summary>The clients that wait for each request ID. Invariant: each gets at most one answer.</summary>
-    private readonly Dictionary<string, List<(IActorRef Asker, ReplicaMessage.Propose Asked)>> _askers =
+    private readonly Dictionary<string, List<(IActorRef Asker, ReplicaMessage.Propose Asked)>> _clients =
         new(StringComparer.Ordinal);
     private readonly List<IActorRef> _subscribers = [];
-    private readonly List<IActorRef> _foreseers = [];
+    private readonly List<IActorRef> _planAheadSubscribers = [];
     /// <summary>Null until the first attempt to open the log has finished.</summary>
     private ReplicaState? _state;
     private TimeSpan _tickAt;
@@ -55,16 +55,16 @@ public sealed partial class ReplicaActor(NodeHands hands) : UntypedActor, IWithT
     private bool _isRetrying;
     /// <summary>The time since which the engine has been refusing sends; null if it accepted the last one.</summary>
     private TimeSpan? _refusedSince;
-    private bool _wasBad;
+    private bool _hasLoggedDrop;
     private uint _messageNumber;
     /// <summary>The number of parts sent and not yet delivered back. Invariant: it is between 0 and
     /// <see cref="SendWindow"/>.</summary>
-    private int _underWay;
+    private int _inFlight;
     private long _echo;
     private TimeSpan _echoedAt;
     /// <summary>The time when the engine last delivered one of this node's own messages or reported a membership
     /// change.</summary>
-    private TimeSpan _heardAt;
+    private TimeSpan _selfDeliveredAt;
 
     /// <summary>The number of received messages that were dropped as malformed.</summary>
     public long DroppedMessages { get; private set; }
@@ -74,7 +74,7 @@ public sealed partial class ReplicaActor(NodeHands hands) : UntypedActor, IWithT
 
     /// <inheritdoc/>
     protected override void PreStart() => Context.Run(
-        () => hands.Store.Open(hands.End),
+        () => ports.Store.Open(ports.End),
         opening => new Internal.Opened(opening),
         fault => new Internal.Opened(new LogOpening.Unusable(fault.Message)));
 
@@ -90,13 +90,13 @@ public sealed partial class ReplicaActor(NodeHands hands) : UntypedActor, IWithT
                 Reopen();
                 break;
             case Internal.Reopened reopened:
-                TakeUp(reopened.Opening);
+                OnReopened(reopened.Opening);
                 break;
             case ReplicaMessage.Subscribe subscribe:
                 Subscribe(subscribe);
                 break;
             case ReplicaMessage.Planned:
-                Bundle.Release();
+                Batch.Release();
                 Timers.Cancel("bundle");
                 break;
             case ReplicaMessage.Propose propose:
@@ -105,8 +105,8 @@ public sealed partial class ReplicaActor(NodeHands hands) : UntypedActor, IWithT
             case ReplicaMessage.FenceBasisConfirmed confirmed:
                 Step(new ReplicaInput.FenceBasisConfirmed(confirmed.Node));
                 break;
-            case ReplicaMessage.Post or ReplicaMessage.Call or Internal.AnswerCalls:
-                EnqueueBesideLog(message);
+            case ReplicaMessage.SendDirect or ReplicaMessage.SendHeartbeat or Internal.AnswerCalls:
+                SendBestEffort(message);
                 break;
             case LinkEvent.Delivered delivered:
                 Deliver(delivered);
@@ -151,14 +151,14 @@ public sealed partial class ReplicaActor(NodeHands hands) : UntypedActor, IWithT
     private void Subscribe(ReplicaMessage.Subscribe subscribe)
     {
         _subscribers.Add(Sender);
-        if (subscribe.Foresees)
+        if (subscribe.PlansAhead)
         {
-            _foreseers.Add(Sender);
+            _planAheadSubscribers.Add(Sender);
         }
 
         if (_state is not null)
         {
-            Sender.Tell(new ReplicaEvent.Moved(ViewOf(_state), []));
+            Sender.Tell(new ReplicaEvent.StateChanged(ViewOf(_state), []));
         }
     }
 
@@ -178,13 +178,13 @@ public sealed partial class ReplicaActor(NodeHands hands) : UntypedActor, IWithT
         }
 
         var self = Context.Self;
-        hands.Link.Start(happened => self.Tell(happened, ActorRefs.NoSender));
+        ports.Link.Start(happened => self.Tell(happened, ActorRefs.NoSender));
         TickAfter(_config.EchoInterval);
         TickSoon();
         var past = _state.Log.Committed().ToValueList();
         if (!past.IsEmpty)
         {
-            hands.Watcher.Tell(new ReplicaEvent.Remembered(_state.Log.SnapshotCib, ViewOf(_state), past));
+            ports.Watcher.Tell(new ReplicaEvent.LogReplayed(_state.Log.SnapshotCib, ViewOf(_state), past));
         }
 
         Publish([]);
@@ -220,11 +220,11 @@ public sealed partial class ReplicaActor(NodeHands hands) : UntypedActor, IWithT
     }
 
     private void Reopen() => Context.Run(
-        () => hands.Store.Open(hands.End),
+        () => ports.Store.Open(ports.End),
         opening => new Internal.Reopened(opening),
         fault => new Internal.Reopened(new LogOpening.Unusable(fault.Message)));
 
-    private void TakeUp(LogOpening opening)
+    private void OnReopened(LogOpening opening)
     {
         Must.Hold(_isReopening && !_isWriting);
         if (opening is LogOpening.Unusable)
@@ -244,15 +244,15 @@ public sealed partial class ReplicaActor(NodeHands hands) : UntypedActor, IWithT
     {
         if (happened is LinkEvent.MembersChanged changed)
         {
-            _parts.Keep(changed.Members);
+            _parts.RetainSenders(changed.Members);
         }
 
         // Messages that were in flight during a membership change may never be delivered back, so reset the send
         // window.
         if (happened is LinkEvent.MembersChanged or LinkEvent.RingChanged or LinkEvent.Lost or LinkEvent.Connected)
         {
-            _underWay = 0;
-            _heardAt = Context.Now;
+            _inFlight = 0;
+            _selfDeliveredAt = Context.Now;
             _echoedAt = Context.Now;
         }
 
@@ -276,54 +276,54 @@ public sealed partial class ReplicaActor(NodeHands hands) : UntypedActor, IWithT
             return;
         }
 
-        if (!_askers.TryGetValue(propose.RequestId, out var askers))
+        if (!_clients.TryGetValue(propose.RequestId, out var askers))
         {
-            _askers.Add(propose.RequestId, askers = []);
+            _clients.Add(propose.RequestId, askers = []);
         }
 
         askers.Add((Sender, propose));
         Step(new ReplicaInput.Propose(propose.RequestId, propose.Principal, change, Context.Now + propose.Deadline)
         {
-            OnlyIn = propose.OnlyIn,
+            OnlyInEpoch = propose.OnlyInEpoch,
         });
     }
 
     private void Deliver(LinkEvent.Delivered delivered)
     {
-        Heard(delivered.Sender);
+        TrackSelfDelivery(delivered.Sender);
         var error = _parts.Add(delivered.Sender, delivered.Message, out var whole);
         ClusterMessage? message = null;
         if (error.Length == 0 && (whole is null || ClusterMessageCodec.TryDecode(
             delivered.Message, whole.Value, out message, out error)))
         {
-            Take(delivered.Sender, message, MessageParts.IsFollowed(delivered.Message.Span));
+            Dispatch(delivered.Sender, message, MessageParts.IsFollowed(delivered.Message.Span));
 
             SendUnsent();
             return;
         }
 
         DroppedMessages++;
-        if (!_wasBad)
+        if (!_hasLoggedDrop)
         {
-            _wasBad = true;
+            _hasLoggedDrop = true;
             _log.Warning($"a message of node {delivered.Sender.NodeId} was dropped ({error}); further ones are counted only");
         }
     }
 
-    private void Take(LinkMember sender, ClusterMessage? message, bool isFollowed)
+    private void Dispatch(LinkMember sender, ClusterMessage? message, bool isFollowed)
     {
         switch (message)
         {
-            case ClusterMessage.Letter letter:
-                Hand(letter, _state?.NameOf(sender.NodeId) ?? "");
+            case ClusterMessage.DirectMessage letter:
+                OnDirectMessage(letter, _state?.NameOf(sender.NodeId) ?? "");
                 break;
-            case ClusterMessage.Call call when _contacts.Called(_state, sender.NodeId, call):
-                Timers.After("answer", new Internal.AnswerCalls(), ContactDesk.AnswerDelay);
+            case ClusterMessage.Heartbeat call when _heartbeats.OnHeartbeat(_state, sender.NodeId, call):
+                Timers.After("answer", new Internal.AnswerCalls(), QuorumHeartbeat.AckDelay);
                 break;
-            case null or ClusterMessage.Echo or ClusterMessage.Call:
+            case null or ClusterMessage.Echo or ClusterMessage.Heartbeat:
                 break;
-            case ClusterMessage.Heard heard:
-                _contacts.Heard(_state, sender.NodeId, heard);
+            case ClusterMessage.HeartbeatAck heard:
+                _heartbeats.OnAck(_state, sender.NodeId, heard);
                 break;
             default:
                 Step(new ReplicaInput.Received(sender, message, isFollowed));
@@ -331,11 +331,11 @@ public sealed partial class ReplicaActor(NodeHands hands) : UntypedActor, IWithT
         }
     }
 
-    private void Hand(ClusterMessage.Letter letter, string from)
+    private void OnDirectMessage(ClusterMessage.DirectMessage letter, string from)
     {
         if (letter.To == _config.Self)
         {
-            hands.Watcher.Tell(new ReplicaEvent.LetterCame(from, letter.Content));
+            ports.Watcher.Tell(new ReplicaEvent.DirectMessageReceived(from, letter.Content));
         }
     }
 
@@ -350,39 +350,39 @@ public sealed partial class ReplicaActor(NodeHands hands) : UntypedActor, IWithT
         TickSoon();
         foreach (var effect in effects)
         {
-            Carry(effect);
+            ApplyEffect(effect);
         }
     }
 
-    private void Carry(ReplicaEffect effect)
+    private void ApplyEffect(ReplicaEffect effect)
     {
         switch (effect)
         {
             case ReplicaEffect.Send send:
-                Bundle.Send(send.Message);
+                Batch.Send(send.Message);
                 break;
             case ReplicaEffect.Write write:
                 _writes.Enqueue(write.Target);
                 WriteNext();
                 break;
             case ReplicaEffect.Answer answer:
-                if (_askers.Remove(answer.RequestId, out var askers))
+                if (_clients.Remove(answer.RequestId, out var askers))
                 {
                     askers.ForEach(one => Answer(one.Asker, one.Asked, answer.Outcome));
                 }
 
                 break;
-            case ReplicaEffect.Moved moved:
+            case ReplicaEffect.PublishState moved:
                 Publish(moved.Changes);
                 break;
-            case ReplicaEffect.Foreseen foreseen:
-                Foresee(foreseen);
+            case ReplicaEffect.PlanAhead foreseen:
+                PlanAhead(foreseen);
                 break;
             case ReplicaEffect.NeedsFencing needs:
                 _subscribers.ForEach(target => target.Tell(new ReplicaEvent.NeedsFencing(ViewOf(_state!),
                     needs.Nodes)));
                 break;
-            case ReplicaEffect.Note note:
+            case ReplicaEffect.LogMessage note:
                 _log.Log(note.Level, null, note.Text);
                 break;
             default:
@@ -395,7 +395,7 @@ public sealed partial class ReplicaActor(NodeHands hands) : UntypedActor, IWithT
 
     private void Publish(ValueList<CommittedChange> changes)
     {
-        var moved = new ReplicaEvent.Moved(ViewOf(_state!), changes);
+        var moved = new ReplicaEvent.StateChanged(ViewOf(_state!), changes);
         _subscribers.ForEach(target => target.Tell(moved));
     }
 
@@ -424,7 +424,7 @@ public sealed partial class ReplicaActor(NodeHands hands) : UntypedActor, IWithT
 
     private async Task<StoreWrite> Perform(StoreWrite write)
     {
-        var (store, cancel) = (hands.Store, hands.End);
+        var (store, cancel) = (ports.Store, ports.End);
         await (write switch
         {
             StoreWrite.SavePromise save => store.SaveMeta(save.Meta, cancel),

@@ -105,19 +105,19 @@ public abstract record ReplicaMessage
         : ReplicaMessage
     {
         /// <summary>The only epoch in which the change may be appended; 0 for any epoch.</summary>
-        public long OnlyIn { get; init; }
+        public long OnlyInEpoch { get; init; }
     }
 
     /// <summary>Subscribes the sender to <see cref="ReplicaEvent"/> messages. The current state is sent
     /// immediately.</summary>
     public sealed record Subscribe : ReplicaMessage
     {
-        /// <summary>True to also receive <see cref="ReplicaEvent.Foreseen"/>.</summary>
-        public bool Foresees { get; init; }
+        /// <summary>True to also receive <see cref="ReplicaEvent.UncommittedEntry"/>.</summary>
+        public bool PlansAhead { get; init; }
     }
 
     /// <summary>Reports that the coordinator has proposed everything that follows from a
-    /// <see cref="ReplicaEvent.Foreseen"/> entry, so the held entries can be sent.</summary>
+    /// <see cref="ReplicaEvent.UncommittedEntry"/> entry, so the held entries can be sent.</summary>
     public sealed record Planned : ReplicaMessage;
 
     /// <summary>Reports that a missing voter is fenced or confirmed off, so an epoch may form without it. A node
@@ -129,11 +129,11 @@ public abstract record ReplicaMessage
     /// <param name="To">The name of the destination node.</param>
     /// <param name="Content">The payload, at most a few times
     /// <see cref="Messaging.MessageParts.MaxPartBytes"/>.</param>
-    public sealed record Post(string To, ReadOnlyMemory<byte> Content) : ReplicaMessage;
+    public sealed record SendDirect(string To, ReadOnlyMemory<byte> Content) : ReplicaMessage;
 
-    /// <summary>Sends a heartbeat to the members of the epoch. The sender receives <see cref="LastHeard"/> messages as
-    /// acknowledgments arrive.</summary>
-    public sealed record Call : ReplicaMessage;
+    /// <summary>Sends a heartbeat to the members of the epoch. The sender receives <see cref="QuorumContact"/> messages
+    /// as acknowledgments arrive.</summary>
+    public sealed record SendHeartbeat : ReplicaMessage;
 }
 
 /// <summary>The reply to <see cref="ReplicaMessage.Propose"/>: the request and its outcome.</summary>
@@ -150,12 +150,12 @@ public abstract record ReplicaEvent
     /// <param name="View">The state after the changes.</param>
     /// <param name="Changes">The changes committed since the last event, in order. Empty if only the epoch state
     /// changed or a snapshot was installed.</param>
-    public sealed record Moved(ReplicaView View, ValueList<CommittedChange> Changes) : ReplicaEvent;
+    public sealed record StateChanged(ReplicaView View, ValueList<CommittedChange> Changes) : ReplicaEvent;
 
     /// <summary>Announces the entry that directly follows the commit index, before it is committed; it may still be
     /// lost. Only the epoch's coordinator receives this event. If <c>IsWaitedFor</c> is true, the replica holds the
     /// entry back briefly and the coordinator must reply with <see cref="ReplicaMessage.Planned"/>.</summary>
-    public sealed record Foreseen(long Index, CibChange Change, bool IsWaitedFor) : ReplicaEvent;
+    public sealed record UncommittedEntry(long Index, CibChange Change, bool IsWaitedFor) : ReplicaEvent;
 
     /// <summary>No epoch can form until these nodes are confirmed fenced. The fencer should fence them
     /// immediately.</summary>
@@ -166,9 +166,9 @@ public abstract record ReplicaEvent
     /// <param name="Before">The CIB before these changes.</param>
     /// <param name="View">The state after them.</param>
     /// <param name="Changes">The changes, in order.</param>
-    public sealed record Remembered(Cib Before, ReplicaView View, ValueList<CommittedChange> Changes) : ReplicaEvent;
+    public sealed record LogReplayed(Cib Before, ReplicaView View, ValueList<CommittedChange> Changes) : ReplicaEvent;
 
     /// <summary>A direct message arrived from another node's daemon. Only the node's watcher receives this
     /// event.</summary>
-    public sealed record LetterCame(string From, ReadOnlyMemory<byte> Content) : ReplicaEvent;
+    public sealed record DirectMessageReceived(string From, ReadOnlyMemory<byte> Content) : ReplicaEvent;
 }

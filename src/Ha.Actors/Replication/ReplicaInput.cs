@@ -24,7 +24,7 @@ public abstract record ReplicaInput
         string RequestId, string Principal, ReadOnlyMemory<byte> Change, TimeSpan DeadlineAt) : ReplicaInput
     {
         /// <summary>The only epoch in which the change may be appended; 0 for any epoch.</summary>
-        public long OnlyIn { get; init; }
+        public long OnlyInEpoch { get; init; }
     }
 
     /// <summary>A write has reached the disk.</summary>
@@ -90,15 +90,15 @@ public abstract record ReplicaEffect
     public sealed record Answer(string RequestId, ChangeOutcome Outcome) : ReplicaEffect;
 
     /// <summary>Notifies subscribers that changes were committed or the epoch state changed.</summary>
-    public sealed record Moved(ValueList<CommittedChange> Changes) : ReplicaEffect;
+    public sealed record PublishState(ValueList<CommittedChange> Changes) : ReplicaEffect;
 
     /// <summary>Lets the coordinator plan for an entry that is not committed yet. If <c>IsWaitedFor</c> is true, the
-    /// entry is about to be sent and is held back briefly; see <see cref="EntryBundle"/>.</summary>
-    public sealed record Foreseen(long Index, CibChange Change, bool IsWaitedFor) : ReplicaEffect;
+    /// entry is about to be sent and is held back briefly; see <see cref="AppendBatch"/>.</summary>
+    public sealed record PlanAhead(long Index, CibChange Change, bool IsWaitedFor) : ReplicaEffect;
 
     /// <summary>Requests the fencing of nodes without which no epoch can form.</summary>
     public sealed record NeedsFencing(ValueList<string> Nodes) : ReplicaEffect;
 
     /// <summary>Writes a message to the daemon's diagnostic log.</summary>
-    public sealed record Note(LogLevel Level, string Text) : ReplicaEffect;
+    public sealed record LogMessage(LogLevel Level, string Text) : ReplicaEffect;
 }

@@ -129,7 +129,7 @@ public sealed record ReplicaLog
         : null;
 
     /// <summary>Returns true if the request ID is among the last <see cref="RequestWindow"/> entries.</summary>
-    public bool Knows(string requestId) =>
+    public bool HasRecentRequest(string requestId) =>
         Requests.TryGetValue(requestId, out var index) && index > LastIndex - RequestWindow;
 
     /// <summary>Returns the log with the next entry committed and applied.</summary>

@@ -47,24 +47,24 @@ public static class ReplicaMachine
     public static (ReplicaState Next, ImmutableArray<ReplicaEffect> Effects) Step(
         ReplicaConfig config, ReplicaState state, ReplicaInput input, TimeSpan now)
     {
-        var turn = new Turn(config, now);
+        var step = new StepContext(config, now);
         var next = input switch
         {
-            ReplicaInput.Engine { Event: var happened } => OnEngine(turn, state, happened),
-            ReplicaInput.Received received => OnMessage(turn, state, received),
-            ReplicaInput.Propose propose => CommitMachine.OnPropose(turn, state, propose),
-            ReplicaInput.Stored { Write: var write } => OnStored(turn, state, write),
-            ReplicaInput.StoreFailed failed => OnStoreFailed(turn, state, failed),
-            ReplicaInput.Reopened reopened => OnReopened(turn, state, reopened),
-            ReplicaInput.Silence silence => Look(turn, state with { IsSilent = silence.IsSilent }),
-            ReplicaInput.FenceBasisConfirmed confirmed => Look(
-                turn, FormationMachine.OnFenceBasis(turn, state, confirmed.Node)),
-            _ => OnTime(turn, state),
+            ReplicaInput.Engine { Event: var happened } => OnEngine(step, state, happened),
+            ReplicaInput.Received received => OnMessage(step, state, received),
+            ReplicaInput.Propose propose => CommitMachine.OnPropose(step, state, propose),
+            ReplicaInput.Stored { Write: var write } => OnStored(step, state, write),
+            ReplicaInput.StoreFailed failed => OnStoreFailed(step, state, failed),
+            ReplicaInput.Reopened reopened => OnReopened(step, state, reopened),
+            ReplicaInput.Silence silence => UpdateView(step, state with { IsSilent = silence.IsSilent }),
+            ReplicaInput.FenceBasisConfirmed confirmed => UpdateView(
+                step, FormationMachine.OnFenceBasis(step, state, confirmed.Node)),
+            _ => OnTime(step, state),
         };
         AssertInvariants(next);
         if (HasSameEpoch(state, next))
         {
-            return (next, turn.Effects);
+            return (next, step.Effects);
         }
 
         var before = state.Epoch;
@@ -73,12 +73,12 @@ public static class ReplicaMachine
             next = next with { InactiveSince = now };
         }
 
-        if (!Equals(next.Epoch, before) && !turn.SaidMoved)
+        if (!Equals(next.Epoch, before) && !step.HasPublished)
         {
-            turn.Moved([]);
+            step.PublishState([]);
         }
 
-        return (next, turn.Effects);
+        return (next, step.Effects);
     }
 
     /// <summary>Returns true if a timeout could change the state: an epoch is forming or a proposal is
@@ -110,33 +110,34 @@ public static class ReplicaMachine
         || (before.Phase is ReplicaPhase.Working { Start: { } start } && next.Phase is ReplicaPhase.Working working
             && ReferenceEquals(start, working.Start));
 
-    private static ReplicaState OnEngine(Turn turn, ReplicaState state, LinkEvent happened) => happened switch
+    private static ReplicaState OnEngine(StepContext step, ReplicaState state, LinkEvent happened) => happened switch
     {
         LinkEvent.Connected connected => OnNodes(
-            turn, state with { Local = connected.Local }, connected.Nodes, connected.IsTwoNode),
-        LinkEvent.NodesRead read => OnNodes(turn, state, read.Nodes, read.IsTwoNode),
-        LinkEvent.MembersChanged changed => Look(
-            turn, state with { Members = changed.Members.Order().ToValueList() }),
-        LinkEvent.RingChanged changed => Look(turn, state with { Ring = changed.Ring }),
-        LinkEvent.QuorumChanged changed => Look(turn, state with { Quorum = changed }),
-        LinkEvent.Lost lost => OnLost(turn, state, lost),
+            step, state with { Local = connected.Local }, connected.Nodes, connected.IsTwoNode),
+        LinkEvent.NodesRead read => OnNodes(step, state, read.Nodes, read.IsTwoNode),
+        LinkEvent.MembersChanged changed => UpdateView(
+            step, state with { Members = changed.Members.Order().ToValueList() }),
+        LinkEvent.RingChanged changed => UpdateView(step, state with { Ring = changed.Ring }),
+        LinkEvent.QuorumChanged changed => UpdateView(step, state with { Quorum = changed }),
+        LinkEvent.Lost lost => OnLost(step, state, lost),
         _ => state,
     };
 
-    private static ReplicaState OnLost(Turn turn, ReplicaState state, LinkEvent.Lost lost)
+    private static ReplicaState OnLost(StepContext step, ReplicaState state, LinkEvent.Lost lost)
     {
-        turn.Note(LogLevel.WarningLevel, lost.Reason);
+        step.Log(LogLevel.WarningLevel, lost.Reason);
         return state with
         {
             Members = [],
             Ring = null,
             Quorum = null,
-            Heard = ImmutableSortedDictionary<uint, ClusterMessage.Status>.Empty,
-            Phase = new ReplicaPhase.Unstable(lost.Reason, turn.Now),
+            PendingStatuses = ImmutableSortedDictionary<uint, ClusterMessage.Status>.Empty,
+            Phase = new ReplicaPhase.Unstable(lost.Reason, step.Now),
         };
     }
 
-    private static ReplicaState OnNodes(Turn turn, ReplicaState before, ValueList<LinkNode> nodes, bool isTwoNode)
+    private static ReplicaState OnNodes(
+        StepContext step, ReplicaState before, ValueList<LinkNode> nodes, bool isTwoNode)
     {
         if (before.Nodes == nodes && before.IsTwoNode == isTwoNode)
         {
@@ -145,27 +146,27 @@ public static class ReplicaMachine
 
         if (nodes.Count == 2 && !isTwoNode)
         {
-            turn.Note(LogLevel.WarningLevel, EpochReasons.OneOfTwo);
+            step.Log(LogLevel.WarningLevel, EpochReasons.OneOfTwo);
         }
 
         // A member that was already in the view but is new in the node list has been ignored so far. Form a new epoch
         // that includes it.
         var state = before with { Nodes = nodes, IsTwoNode = isTwoNode };
         return state.Phase.CurrentView is { IsQuorate: true } view
-            && view.Members.Any(member => state.Knows(member.NodeId) && !before.Knows(member.NodeId))
-                ? FormationMachine.Gather(turn, state, view)
+            && view.Members.Any(member => state.HasNode(member.NodeId) && !before.HasNode(member.NodeId))
+                ? FormationMachine.Gather(step, state, view)
                 : state;
     }
 
     // Recomputes the view and starts a formation if it changed and is quorate. The group membership, the ring and the
     // quorum report arrive separately, and a view exists only when all three agree.
-    private static ReplicaState Look(Turn turn, ReplicaState state)
+    private static ReplicaState UpdateView(StepContext step, ReplicaState state)
     {
         if (state.IsSilent)
         {
             return state.Phase is ReplicaPhase.Unstable
                 ? state
-                : state with { Phase = new ReplicaPhase.Unstable("corosync delivers nothing", turn.Now) };
+                : state with { Phase = new ReplicaPhase.Unstable("corosync delivers nothing", step.Now) };
         }
 
         if (state.Local is not { } local || state.Ring is not { } ring || state.Quorum is not { } quorum
@@ -173,13 +174,13 @@ public static class ReplicaMachine
         {
             return state.Phase is ReplicaPhase.Unstable
                 ? state
-                : state with { Phase = new ReplicaPhase.Unstable("the membership is changing", turn.Now) };
+                : state with { Phase = new ReplicaPhase.Unstable("the membership is changing", step.Now) };
         }
 
         // Count only processes on hosts that the quorum service lists too. Corosync can keep a dead node's process in
         // the group.
         var members = state.Members.Where(member => quorum.Nodes.Contains(member.NodeId)).ToValueList();
-        var isQuorate = quorum.IsQuorate || VoteChecks.IsVouchedFor(state, members);
+        var isQuorate = quorum.IsQuorate || VoteChecks.MayFormWithFenceBasis(state, members);
         var key = $"{ring}|{string.Join(',', members.Select(member => $"{member.NodeId}:{member.ProcessId}"))}";
         var view = new LinkView(key, members, isQuorate);
         if (state.Phase.CurrentView is { } current && current.Key == key && current.IsQuorate == isQuorate)
@@ -187,77 +188,77 @@ public static class ReplicaMachine
             return state;
         }
 
-        foreach (var member in members.Where(member => !state.Knows(member.NodeId)))
+        foreach (var member in members.Where(member => !state.HasNode(member.NodeId)))
         {
-            turn.Note(
+            step.Log(
                 LogLevel.WarningLevel,
                 $"node {member.NodeId} is there, and this host's corosync.conf has no such node: it is left out until its nodelist "
                 + "names it on all hosts; then run corosync-cfgtool -R");
         }
 
         return isQuorate
-            ? FormationMachine.Gather(turn, state, view)
-            : state with { Phase = new ReplicaPhase.Minority(view, turn.Now) };
+            ? FormationMachine.Gather(step, state, view)
+            : state with { Phase = new ReplicaPhase.Minority(view, step.Now) };
     }
 
-    private static ReplicaState OnMessage(Turn turn, ReplicaState state, ReplicaInput.Received received)
+    private static ReplicaState OnMessage(StepContext step, ReplicaState state, ReplicaInput.Received received)
     {
         // Ignore nodes that are not in the local node list. They have no vote, and an epoch that listed one under a
         // made-up name would be restarted at once by that node.
         var sender = received.Sender.NodeId;
-        if (!state.Knows(sender))
+        if (!state.HasNode(sender))
         {
             return state;
         }
 
         return received.Message switch
         {
-            ClusterMessage.Status message => FormationMachine.OnStatus(turn, state, sender, message),
-            ClusterMessage.Propose message => FormationMachine.OnProposal(turn, state, sender, message),
-            ClusterMessage.Promise message => FormationMachine.OnPromise(turn, state, sender, message),
-            ClusterMessage.Refuse message => FormationMachine.OnRefusal(turn, state, message),
-            ClusterMessage.Close message => FormationMachine.OnClose(turn, state, sender, message),
-            ClusterMessage.Transfer message => AdoptionMachine.OnTransfer(turn, state, sender, message),
-            ClusterMessage.Adopted message => AdoptionMachine.OnAdopted(turn, state, sender, message),
-            ClusterMessage.Operation message => CommitMachine.OnOperation(turn, state, message),
-            ClusterMessage.Append message => CommitMachine.OnAppend(turn, state, message, received.IsFollowed),
-            ClusterMessage.Persisted message => CommitMachine.OnPersisted(turn, state, sender, message),
-            ClusterMessage.Digest message => CommitMachine.OnDigest(turn, state, sender, message),
+            ClusterMessage.Status message => FormationMachine.OnStatus(step, state, sender, message),
+            ClusterMessage.Propose message => FormationMachine.OnProposal(step, state, sender, message),
+            ClusterMessage.Promise message => FormationMachine.OnPromise(step, state, sender, message),
+            ClusterMessage.Refuse message => FormationMachine.OnRefusal(step, state, message),
+            ClusterMessage.Close message => FormationMachine.OnClose(step, state, sender, message),
+            ClusterMessage.Transfer message => AdoptionMachine.OnTransfer(step, state, sender, message),
+            ClusterMessage.Adopted message => AdoptionMachine.OnAdopted(step, state, sender, message),
+            ClusterMessage.Operation message => CommitMachine.OnOperation(step, state, message),
+            ClusterMessage.Append message => CommitMachine.OnAppend(step, state, message, received.IsFollowed),
+            ClusterMessage.Persisted message => CommitMachine.OnPersisted(step, state, sender, message),
+            ClusterMessage.Digest message => CommitMachine.OnDigest(step, state, sender, message),
             _ => state,
         };
     }
 
-    private static ReplicaState OnStored(Turn turn, ReplicaState state, StoreWrite write) => write switch
+    private static ReplicaState OnStored(StepContext step, ReplicaState state, StoreWrite write) => write switch
     {
-        StoreWrite.SavePromise saved => FormationMachine.OnPromiseSaved(turn, state, saved),
-        StoreWrite.AppendEntries saved => CommitMachine.OnAppended(turn, state, saved),
-        StoreWrite.AdoptBase saved => AdoptionMachine.OnBaseSaved(turn, state, saved),
+        StoreWrite.SavePromise saved => FormationMachine.OnPromiseSaved(step, state, saved),
+        StoreWrite.AppendEntries saved => CommitMachine.OnAppended(step, state, saved),
+        StoreWrite.AdoptBase saved => AdoptionMachine.OnBaseSaved(step, state, saved),
         _ => state,
     };
 
-    private static ReplicaState OnStoreFailed(Turn turn, ReplicaState state, ReplicaInput.StoreFailed failed)
+    private static ReplicaState OnStoreFailed(StepContext step, ReplicaState state, ReplicaInput.StoreFailed failed)
     {
-        turn.Note(LogLevel.WarningLevel, $"the log cannot be written ({failed.Reason}): this node gives no votes until it can");
+        step.Log(LogLevel.WarningLevel, $"the log cannot be written ({failed.Reason}): this node gives no votes until it can");
         if (state.Phase.CurrentView is { IsQuorate: true } view)
         {
             // Report the failure, so that the other members form an epoch without this node.
-            turn.Send(FormationMachine.StatusOf(
-                turn, state with { Disk = DiskState.Failed }, view, isQuestion: false));
+            step.Send(FormationMachine.StatusOf(
+                step, state with { Disk = DiskState.Failed }, view, isQuestion: false));
         }
 
         return state with
         {
             Disk = DiskState.Failed,
             IsAppending = false,
-            Phase = new ReplicaPhase.Unstable($"the log cannot be written: {failed.Reason}", turn.Now),
+            Phase = new ReplicaPhase.Unstable($"the log cannot be written: {failed.Reason}", step.Now),
         };
     }
 
     // Resumes after a storage failure. Unless the log is damaged, entries known to be committed are kept, and written
     // again if the disk lacks them.
-    private static ReplicaState OnReopened(Turn turn, ReplicaState state, ReplicaInput.Reopened reopened)
+    private static ReplicaState OnReopened(StepContext step, ReplicaState state, ReplicaInput.Reopened reopened)
     {
-        turn.Note(
+        step.Log(
             LogLevel.WarningLevel,
             reopened.Damage.Length == 0
                 ? "the log can be written again"
@@ -265,18 +266,18 @@ public static class ReplicaMachine
         var next = state with
         {
             Log = reopened.Damage.Length > 0 ? reopened.Log.CommitTo(state.Log.CommitIndex, out _)
-                : Reconcile(turn, state.Log.Truncate(state.Log.CommitIndex), reopened.Log),
+                : Reconcile(step, state.Log.Truncate(state.Log.CommitIndex), reopened.Log),
             Disk = reopened.Damage.Length == 0 ? DiskState.Sound : DiskState.Lost,
             HasStoppedAll = false,
             IsAppending = false,
-            Phase = new ReplicaPhase.Unstable("the log was opened again", turn.Now),
+            Phase = new ReplicaPhase.Unstable("the log was opened again", step.Now),
         };
-        return Look(turn, next);
+        return UpdateView(step, next);
     }
 
     // Merges the committed log in memory with the reopened log on disk. After failed writes, the disk may lack entries
     // or a whole snapshot, or may still hold an uncommitted suffix that an adopted base should have replaced.
-    private static ReplicaLog Reconcile(Turn turn, ReplicaLog known, ReplicaLog disk)
+    private static ReplicaLog Reconcile(StepContext step, ReplicaLog known, ReplicaLog disk)
     {
         if (disk.CommitIndex >= known.CommitIndex
             || (disk.LastIndex >= known.CommitIndex && disk.HashAt(known.CommitIndex) == known.LastHash))
@@ -300,19 +301,19 @@ public static class ReplicaMachine
         var meta = disk.Meta with { Commit = known.CommitIndex };
         var snapshot = isInSnapshot
             ? new LogSnapshot(common, meta.LogEpoch, known.SnapshotHash, SnapshotCodec.Encode(known)) : null;
-        turn.Write(new StoreWrite.AdoptBase(
+        step.Write(new StoreWrite.AdoptBase(
             common, snapshot, known.Entries.Skip((int)(common - known.SnapshotIndex)).ToValueList(), meta, "",
             meta.LogEpoch));
         return known with { Meta = meta, DurableIndex = common, IssuedIndex = known.LastIndex };
     }
 
-    private static ReplicaState OnTime(Turn turn, ReplicaState state) =>
-        CommitMachine.OnTime(turn, FormationMachine.OnTime(turn, state));
+    private static ReplicaState OnTime(StepContext step, ReplicaState state) =>
+        CommitMachine.OnTime(step, FormationMachine.OnTime(step, state));
 }
 
 /// <summary>The context of one <see cref="ReplicaMachine"/> step. It provides the configuration and the current time,
 /// and collects the effects.</summary>
-public sealed class Turn(ReplicaConfig config, TimeSpan now)
+public sealed class StepContext(ReplicaConfig config, TimeSpan now)
 {
     private List<ReplicaEffect>? _effects;
 
@@ -320,7 +321,7 @@ public sealed class Turn(ReplicaConfig config, TimeSpan now)
 
     internal TimeSpan Now => now;
 
-    internal bool SaidMoved { get; private set; }
+    internal bool HasPublished { get; private set; }
 
     internal ImmutableArray<ReplicaEffect> Effects => _effects is { } effects ? [.. effects] : [];
 
@@ -331,18 +332,18 @@ public sealed class Turn(ReplicaConfig config, TimeSpan now)
     internal void Answer(string requestId, ChangeOutcome outcome) =>
         Add(new ReplicaEffect.Answer(requestId, outcome));
 
-    internal void Moved(ValueList<CommittedChange> changes)
+    internal void PublishState(ValueList<CommittedChange> changes)
     {
-        SaidMoved = true;
-        Add(new ReplicaEffect.Moved(changes));
+        HasPublished = true;
+        Add(new ReplicaEffect.PublishState(changes));
     }
 
-    internal void Foreseen(long index, CibChange change, bool isWaitedFor) =>
-        Add(new ReplicaEffect.Foreseen(index, change, isWaitedFor));
+    internal void PlanAhead(long index, CibChange change, bool isWaitedFor) =>
+        Add(new ReplicaEffect.PlanAhead(index, change, isWaitedFor));
 
     internal void NeedsFencing(ValueList<string> nodes) => Add(new ReplicaEffect.NeedsFencing(nodes));
 
-    internal void Note(LogLevel level, string text) => Add(new ReplicaEffect.Note(level, text));
+    internal void Log(LogLevel level, string text) => Add(new ReplicaEffect.LogMessage(level, text));
 
     private void Add(ReplicaEffect effect) => (_effects ??= []).Add(effect);
 }

@@ -8,18 +8,18 @@ namespace Ha.Actors.Replication;
 // The sending side of the replica: batching, flow control and detection of a hung engine.
 public sealed partial class ReplicaActor
 {
-    private EntryBundle Bundle => field ??= new EntryBundle(Enqueue);
+    private AppendBatch Batch => field ??= new AppendBatch(Enqueue);
 
-    private void Foresee(ReplicaEffect.Foreseen foreseen)
+    private void PlanAhead(ReplicaEffect.PlanAhead foreseen)
     {
         if (foreseen.IsWaitedFor)
         {
-            Bundle.Hold();
-            Timers.After("bundle", new ReplicaMessage.Planned(), EntryBundle.Patience);
+            Batch.Hold();
+            Timers.After("bundle", new ReplicaMessage.Planned(), AppendBatch.MaxDelay);
         }
 
-        var news = new ReplicaEvent.Foreseen(foreseen.Index, foreseen.Change, foreseen.IsWaitedFor);
-        _foreseers.ForEach(one => one.Tell(news));
+        var news = new ReplicaEvent.UncommittedEntry(foreseen.Index, foreseen.Change, foreseen.IsWaitedFor);
+        _planAheadSubscribers.ForEach(one => one.Tell(news));
     }
 
     // Sends a periodic echo and checks that this node's messages are delivered back. A hung engine reports no error, so
@@ -31,7 +31,7 @@ public sealed partial class ReplicaActor
             return;
         }
 
-        if (!state.IsSilent && Context.Now - _heardAt >= _config.SilenceTimeout)
+        if (!state.IsSilent && Context.Now - _selfDeliveredAt >= _config.SilenceTimeout)
         {
             _log.Warning($"corosync has not delivered this node's own messages for {_config.SilenceTimeout.TotalSeconds:0} s");
             Step(new ReplicaInput.Silence(IsSilent: true));
@@ -40,7 +40,7 @@ public sealed partial class ReplicaActor
         if (Context.Now - _echoedAt >= _config.EchoInterval)
         {
             _echoedAt = Context.Now;
-            _underWay = state.IsSilent ? 0 : _underWay;
+            _inFlight = state.IsSilent ? 0 : _inFlight;
             if (_unsent.Count == 0)
             {
                 Enqueue(new ClusterMessage.Echo(++_echo));
@@ -50,15 +50,15 @@ public sealed partial class ReplicaActor
 
     /// <summary>Records that one of this node's own messages was delivered back, which frees a slot in the send
     /// window.</summary>
-    private void Heard(LinkMember sender)
+    private void TrackSelfDelivery(LinkMember sender)
     {
         if (_state?.Local != sender)
         {
             return;
         }
 
-        _heardAt = Context.Now;
-        _underWay = Math.Max(0, _underWay - 1);
+        _selfDeliveredAt = Context.Now;
+        _inFlight = Math.Max(0, _inFlight - 1);
         if (_state.IsSilent)
         {
             Step(new ReplicaInput.Silence(IsSilent: false));
@@ -67,9 +67,9 @@ public sealed partial class ReplicaActor
 
     // Sends a heartbeat, acknowledgment or direct message. It is dropped if other messages are queued, because it would
     // be stale by the time it was sent.
-    private void EnqueueBesideLog(object asked)
+    private void SendBestEffort(object asked)
     {
-        if (_contacts.MessageOf(_state, asked, Context.Now, Sender) is { } message && _unsent.Count == 0)
+        if (_heartbeats.MessageOf(_state, asked, Context.Now, Sender) is { } message && _unsent.Count == 0)
         {
             Enqueue(message);
         }
@@ -87,14 +87,14 @@ public sealed partial class ReplicaActor
 
     private void SendUnsent()
     {
-        while (!_isRetrying && _underWay < SendWindow && _unsent.TryPeek(out var bytes))
+        while (!_isRetrying && _inFlight < SendWindow && _unsent.TryPeek(out var bytes))
         {
-            switch (hands.Link.Multicast(bytes))
+            switch (ports.Link.Multicast(bytes))
             {
                 case SendOutcome.TryAgain:
                     _isRetrying = true;
                     _refusedSince ??= Context.Now;
-                    Timers.After("retry", new Internal.Retry(), SendPace.RetryAfter(Context.Now - _refusedSince.Value));
+                    Timers.After("retry", new Internal.Retry(), SendBackoff.RetryAfter(Context.Now - _refusedSince.Value));
                     return;
                 case SendOutcome.Lost:
                     _refusedSince = null;
@@ -102,7 +102,7 @@ public sealed partial class ReplicaActor
                     return;
                 default:
                     _refusedSince = null;
-                    _underWay++;
+                    _inFlight++;
                     _unsent.Dequeue();
                     break;
             }

@@ -31,7 +31,7 @@ public sealed record ReplicaConfig(
     /// <summary>How long a reachable host may be without a running daemon before it is fenced, if no epoch can form
     /// without its vote. A restart or upgrade takes two or three seconds. The waiting node keeps its own resources
     /// running for longer than this.</summary>
-    public TimeSpan AbsentProgramTimeout { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan AbsentDaemonTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How often a node sends an echo to check that its engine still delivers messages.</summary>
     public TimeSpan EchoInterval { get; init; } = TimeSpan.FromSeconds(1);
@@ -42,10 +42,10 @@ public sealed record ReplicaConfig(
     public TimeSpan SilenceTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The number of new epochs that one member may request in a view before it is rate limited.</summary>
-    public int MostWishes { get; init; } = 10;
+    public int MaxEpochRequests { get; init; } = 10;
 
     /// <summary>The time after which a rate-limited member may request one more epoch.</summary>
-    public TimeSpan WishInterval { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan EpochRequestInterval { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The maximum number of entry or snapshot bytes in one transfer message. Larger messages would delay the
     /// engine's token.</summary>
@@ -98,7 +98,7 @@ public abstract record ReplicaPhase
         ImmutableSortedDictionary<uint, ClusterMessage.Promise> Promises, TimeSpan Since) : ReplicaPhase
     {
         /// <summary>On the proposer, the higher epoch that it proposed after a refusal; 0 if there is none.</summary>
-        public long Higher { get; init; }
+        public long RetryEpoch { get; init; }
 
         /// <summary>The number of consecutive proposals from the same proposer that preceded this one.</summary>
         public int Tries { get; init; }
@@ -114,7 +114,7 @@ public abstract record ReplicaPhase
     /// cleanly.</param>
     /// <param name="Promises">The promises that the proposer listed. Invariant: they include this node's own
     /// promise.</param>
-    /// <param name="Sequencer">The leader: the node that proposed the epoch and will assign log indexes.</param>
+    /// <param name="Leader">The leader: the node that proposed the epoch and will assign log indexes.</param>
     /// <param name="BaseNode">The node whose log is the base.</param>
     /// <param name="Base">The end of the base. Invariant: no promised log has a higher epoch, or the same epoch and a
     /// higher index.</param>
@@ -127,8 +127,8 @@ public abstract record ReplicaPhase
     /// <param name="Since">The time of the last progress in this phase.</param>
     public sealed record Adopting(
         LinkView View, long Epoch, ValueList<string> FenceBasis,
-        ImmutableSortedDictionary<uint, ClusterMessage.Promise> Promises, uint Sequencer, uint BaseNode,
-        LogPosition Base, TransferSoFar? Received, bool HasAdopted, ImmutableSortedSet<uint> Adopted, bool HasMissed,
+        ImmutableSortedDictionary<uint, ClusterMessage.Promise> Promises, uint Leader, uint BaseNode,
+        LogPosition Base, TransferProgress? Received, bool HasAdopted, ImmutableSortedSet<uint> Adopted, bool HasMissed,
         TimeSpan Since) : ReplicaPhase;
 
     /// <summary>The node is replicating the epoch's entries.</summary>
@@ -141,19 +141,19 @@ public abstract record ReplicaPhase
     /// <param name="Adopted">The nodes that have reported the base as on disk.</param>
     /// <param name="Persisted">The latest acknowledgment of each member, like Raft's matchIndex. Invariant: all come
     /// from nodes that promised, in this view and epoch.</param>
-    /// <param name="Sequencer">The leader, which assigns log indexes. It does not change within an epoch.</param>
-    /// <param name="Ordered">On the leader, the last index assigned. Invariant: it grows by exactly one for each entry
-    /// sent.</param>
-    /// <param name="OrderedHash">On the leader, the chain hash of the last entry sent.</param>
-    /// <param name="OnTheirWay">On the leader, the IDs of requests that have an index but have not been delivered back
+    /// <param name="Leader">The leader, which assigns log indexes. It does not change within an epoch.</param>
+    /// <param name="AssignedIndex">On the leader, the last index assigned. Invariant: it grows by exactly one for each
+    /// entry sent.</param>
+    /// <param name="AssignedHash">On the leader, the chain hash of the last entry sent.</param>
+    /// <param name="InFlight">On the leader, the IDs of requests that have an index but have not been delivered back
     /// yet.</param>
     /// <param name="Start">The epoch's first entry once it is committed; null before that. Invariant: the node is
     /// active only while this is set.</param>
     public sealed record Working(
         LinkView View, long Epoch, ValueList<string> FenceBasis,
         ImmutableSortedDictionary<uint, ClusterMessage.Promise> Promises, ImmutableSortedSet<uint> Adopted,
-        ImmutableSortedDictionary<uint, ClusterMessage.Persisted> Persisted, uint Sequencer, long Ordered,
-        LogHash OrderedHash, ImmutableSortedSet<string> OnTheirWay, CibChange.StartEpoch? Start) : ReplicaPhase;
+        ImmutableSortedDictionary<uint, ClusterMessage.Persisted> Persisted, uint Leader, long AssignedIndex,
+        LogHash AssignedHash, ImmutableSortedSet<string> InFlight, CibChange.StartEpoch? Start) : ReplicaPhase;
 
     /// <summary>The view of this phase, or null in the unstable phase.</summary>
     public LinkView? CurrentView => this switch
@@ -174,7 +174,7 @@ public abstract record ReplicaPhase
 public sealed record DigestPoint(long Index, string Own, ImmutableSortedDictionary<uint, string> Others);
 
 /// <summary>The snapshot chunks and entries of a base transfer received so far.</summary>
-public sealed record TransferSoFar(
+public sealed record TransferProgress(
     long After, string SnapshotHash, ValueList<ReadOnlyMemory<byte>> SnapshotParts, ImmutableList<WireEntry> Entries)
 {
     /// <summary>The total length of the snapshot chunks.</summary>
@@ -192,14 +192,14 @@ public sealed record WaitingProposal(
     string RequestId, string Principal, ReadOnlyMemory<byte> Change, TimeSpan DeadlineAt, bool WasSent)
 {
     /// <summary>The only epoch in which the change may be appended; 0 for any epoch.</summary>
-    public long OnlyIn { get; init; }
+    public long OnlyInEpoch { get; init; }
 }
 
 /// <summary>The rate limiter for one member's requests for a new epoch in one view.</summary>
 /// <param name="View">The key of the view.</param>
 /// <param name="Count">The number of requests granted, reduced by one for each interval without a request.</param>
 /// <param name="At">The time when the last request was granted.</param>
-public readonly record struct EpochWishes(string View, int Count, TimeSpan At);
+public readonly record struct EpochRequestLimit(string View, int Count, TimeSpan At);
 
 /// <summary>The complete, immutable state of <see cref="ReplicaMachine"/>.</summary>
 public sealed record ReplicaState
@@ -214,8 +214,8 @@ public sealed record ReplicaState
     public bool IsTwoNode { get; init; }
 
     /// <summary>The rate limiter for each member's requests for a new epoch, by node ID.</summary>
-    public ImmutableSortedDictionary<uint, EpochWishes> Wishes { get; init; } =
-        ImmutableSortedDictionary<uint, EpochWishes>.Empty;
+    public ImmutableSortedDictionary<uint, EpochRequestLimit> EpochRequests { get; init; } =
+        ImmutableSortedDictionary<uint, EpochRequestLimit>.Empty;
 
     /// <summary>The processes in the group, sorted.</summary>
     public ValueList<LinkMember> Members { get; init; }
@@ -228,7 +228,7 @@ public sealed record ReplicaState
 
     /// <summary>The latest status of each node that no formation has used yet. A status can arrive before the local
     /// engine reports its view. Invariant: starting a formation empties this map, so a status is not reused.</summary>
-    public ImmutableSortedDictionary<uint, ClusterMessage.Status> Heard { get; init; } =
+    public ImmutableSortedDictionary<uint, ClusterMessage.Status> PendingStatuses { get; init; } =
         ImmutableSortedDictionary<uint, ClusterMessage.Status>.Empty;
 
     /// <summary>The progress toward an active epoch.</summary>
@@ -300,7 +300,7 @@ public sealed record ReplicaState
     };
 
     /// <summary>Returns true if the node is in the engine's node list.</summary>
-    public bool Knows(uint nodeId)
+    public bool HasNode(uint nodeId)
     {
         foreach (var node in Nodes)
         {

@@ -44,7 +44,7 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
             var opening = check == "ok" ? Read() : new LogOpening.Damaged($"{path}: {check}");
             if (opening is LogOpening.Damaged damaged)
             {
-                return Anew(damaged.Reason);
+                return ReplaceDamaged(damaged.Reason);
             }
 
             MakeReserve();
@@ -52,11 +52,11 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
         }
         catch (SqliteException e) when (e.SqliteErrorCode is Corrupt or NotADatabase)
         {
-            return Anew($"{path}: {e.Message}");
+            return ReplaceDamaged($"{path}: {e.Message}");
         }
         catch (Exception e) when (e is JsonException or FormatException or InvalidCastException or OverflowException)
         {
-            return Anew($"{path}: {e.Message}");
+            return ReplaceDamaged($"{path}: {e.Message}");
         }
         catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)
         {
@@ -65,7 +65,7 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
     }
 
     // Moves the damaged file aside for later inspection and creates an empty one.
-    private LogOpening Anew(string reason)
+    private LogOpening ReplaceDamaged(string reason)
     {
         try
         {
@@ -93,7 +93,7 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
 
     private void Connect()
     {
-        DatabaseFile.CloseToOthers(path);
+        DatabaseFile.RestrictToOwner(path);
         _connection = new SqliteConnection(
             new SqliteConnectionStringBuilder { DataSource = path, Pooling = false }.ToString());
         _connection.Open();

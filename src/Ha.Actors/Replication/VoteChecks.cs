@@ -91,7 +91,7 @@ internal static class VoteChecks
 
     /// <summary>Returns true if there is a fence basis and the members can form an epoch with it. A formation is then
     /// attempted even if the engine reports no quorum.</summary>
-    public static bool IsVouchedFor(ReplicaState state, ValueList<LinkMember> members) =>
+    public static bool MayFormWithFenceBasis(ReplicaState state, ValueList<LinkMember> members) =>
         !state.Log.Meta.FenceBasis.IsEmpty
         && MayForm(state, [.. members.Select(member => member.NodeId)], state.Log.Meta.FenceBasis);
 
@@ -101,7 +101,7 @@ internal static class VoteChecks
     /// <summary>Returns the nodes that can take part in an epoch, and the learners among them, whose promises do not
     /// count. A learner has lost its log, or has never been in an epoch while others have; a wiped disk is
     /// indistinguishable from a new one.</summary>
-    public static (List<uint> Able, ValueList<uint> Learners) WhoCounts(
+    public static (List<uint> Able, ValueList<uint> Learners) ClassifyMembers(
         ReplicaState state, ImmutableSortedDictionary<uint, ClusterMessage.Status> statuses)
     {
         var able = statuses.Where(status => status.Value.Disk != DiskState.Failed).ToList();
@@ -118,18 +118,18 @@ internal static class VoteChecks
     /// (<paramref name="isKnown"/>). They may then form an epoch even with too many learners, because no absent node
     /// can hold more. The final check must use the nodes that promised: a node that is present but never promises may
     /// hold the newest log.</summary>
-    public static bool IsEveryone(ReplicaState state, List<uint> nodes, bool isKnown) =>
+    public static bool HasAllVoters(ReplicaState state, List<uint> nodes, bool isKnown) =>
         isKnown && Missing(state, nodes, []).IsEmpty;
 
     /// <summary>Returns true if an entry that these nodes have on disk is committed: they have a majority of all votes,
     /// or they are all the members of the epoch. The second case applies to an epoch that formed with half of the
     /// votes.</summary>
     public static bool IsCommitted(ReplicaState state, List<uint> persisted, ReplicaPhase.Working working) =>
-        Votes(state, persisted) >= Quorum(state) || IsWithAll(state, persisted, working);
+        Votes(state, persisted) >= Quorum(state) || IsAckedByAll(state, persisted, working);
 
     // Returns true if all members of the epoch have acknowledged. Until the epoch's first entry is committed, its
     // members are the nodes that adopted the base.
-    private static bool IsWithAll(ReplicaState state, List<uint> persisted, ReplicaPhase.Working working)
+    private static bool IsAckedByAll(ReplicaState state, List<uint> persisted, ReplicaPhase.Working working)
     {
         if (working.Start is not { } start)
         {

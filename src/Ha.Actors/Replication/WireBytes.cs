@@ -16,13 +16,13 @@ internal sealed class WireWriter
 
     public WireWriter Kind(byte kind)
     {
-        Room(1)[0] = kind;
+        Reserve(1)[0] = kind;
         return this;
     }
 
     public WireWriter Number(long number)
     {
-        BinaryPrimitives.WriteInt64BigEndian(Room(8), number);
+        BinaryPrimitives.WriteInt64BigEndian(Reserve(8), number);
         return this;
     }
 
@@ -30,7 +30,7 @@ internal sealed class WireWriter
 
     public WireWriter Count(int count)
     {
-        BinaryPrimitives.WriteInt32BigEndian(Room(4), count);
+        BinaryPrimitives.WriteInt32BigEndian(Reserve(4), count);
         return this;
     }
 
@@ -38,14 +38,14 @@ internal sealed class WireWriter
     {
         var length = Encoding.UTF8.GetByteCount(text);
         Count(length);
-        Encoding.UTF8.GetBytes(text, Room(length));
+        Encoding.UTF8.GetBytes(text, Reserve(length));
         return this;
     }
 
     public WireWriter Bytes(ReadOnlyMemory<byte> bytes)
     {
         Count(bytes.Length);
-        bytes.Span.CopyTo(Room(bytes.Length));
+        bytes.Span.CopyTo(Reserve(bytes.Length));
         return this;
     }
 
@@ -60,7 +60,7 @@ internal sealed class WireWriter
         return this;
     }
 
-    private Span<byte> Room(int count)
+    private Span<byte> Reserve(int count)
     {
         if (_length + count > _bytes.Length)
         {

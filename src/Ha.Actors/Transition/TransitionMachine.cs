@@ -34,12 +34,12 @@ public static class TransitionMachine
     /// <param name="now">The cluster time in Unix seconds.</param>
     /// <param name="memory">The state of clone notifications, which this method updates.</param>
     public static ValueList<CibChange> Next(
-        Plan plan, Cib cib, string transition, long index, string self, long now, ref NoticeMemory memory)
+        Plan plan, Cib cib, string transition, long index, string self, long now, ref NotifyTracker memory)
     {
-        var told = memory.Follow(plan, cib);
-        var ready = Ready(plan, told)
-            .Where(action => !told.IsHeld(action, cib)
-                && !NoticeMemory.IsLeftOut(action, plan))
+        var notifications = memory.Update(plan, cib);
+        var ready = Ready(plan, notifications)
+            .Where(action => !notifications.IsHeld(action, cib)
+                && !NotifyTracker.IsLeftOut(action, plan))
             .OrderByDescending(action => action.Priority)
             .ThenBy(action => action.Id)
             .ToList();
@@ -50,15 +50,16 @@ public static class TransitionMachine
         }
 
         // Start only one non-recurring operation per resource and node. The others follow in later plans.
-        var operations = told.Due
+        var operations = notifications.Due
             .Where(call => !IsUnderWay(cib, call))
             .Concat(ready.Where(action => action.Kind == ActionKind.Operation))
             .DistinctBy(action => action.Interval > TimeSpan.Zero
                 ? (action.Key, action.Node) : (action.ResourceId, action.Node));
         var begun = LimitStage.Within(operations, plan.Graph, cib);
-        memory = told.Begin([.. begun, .. ready.Where(action => action.Kind == ActionKind.Fence)]);
+        memory = notifications.Begin([.. begun, .. ready.Where(action => action.Kind == ActionKind.Fence)]);
         var intents = Numbered(begun)
-            .Select(pair => IntentOf(told.Worded(pair.Action), pair.Number, transition, index)).ToValueList();
+            .Select(pair => IntentOf(notifications.WithOriginalVariables(pair.Action), pair.Number, transition, index))
+            .ToValueList();
         Must.Hold(intents.DistinctBy(intent => intent.Id).Count() == intents.Count);
         if (!intents.IsEmpty)
         {
@@ -86,12 +87,12 @@ public static class TransitionMachine
 
     // Returns the ready actions, including those that wait only for a monitor's cancellation. The cancellation precedes
     // the intents of the same batch in the log, so they need no separate plan.
-    private static IEnumerable<GraphAction> Ready(Plan plan, NoticeMemory told)
+    private static IEnumerable<GraphAction> Ready(Plan plan, NotifyTracker notifications)
     {
-        var first = plan.Graph.Ready(told.IsPassed).ToList();
+        var first = plan.Graph.Ready(notifications.IsPassed).ToList();
         var cancelled = first.Where(action => action.Task == "cancel").Select(action => action.Id).ToHashSet();
         return cancelled.Count == 0 ? first : first
-            .Concat(plan.Graph.Ready(action => told.IsPassed(action) || cancelled.Contains(action.Id)))
+            .Concat(plan.Graph.Ready(action => notifications.IsPassed(action) || cancelled.Contains(action.Id)))
             .DistinctBy(action => action.Id);
     }
 
@@ -115,7 +116,7 @@ public static class TransitionMachine
             return [];
         }
 
-        var executor = FencingNodes.For(cib, action.Node, self, now);
+        var executor = FencingNodes.ChooseExecutor(cib, action.Node, self, now);
         return
         [
             new CibChange.RequestFencing(

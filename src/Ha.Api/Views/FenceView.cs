@@ -90,8 +90,9 @@ internal static class FenceView
     }
 
     // The wait for watchdog fencing. If fencing-watchdog-timeout is -1, assumes twice the default watchdog timeout.
-    private static TimeSpan LongestOf(Configuration configuration) =>
-        WatchdogPromise.Asked(configuration) is { Ticks: > 0 } asked ? asked : WatchdogChecks.DefaultTimeout * 2;
+    private static TimeSpan WatchdogWaitOf(Configuration configuration) =>
+        WatchdogPromise.ConfiguredTimeout(
+            configuration) is { Ticks: > 0 } asked ? asked : WatchdogChecks.DefaultTimeout * 2;
 
     private static FenceAttemptReply Attempt(
         Configuration configuration, string node, ValueList<Primitive> devices, int? level)
@@ -104,7 +105,7 @@ internal static class FenceView
             if (FencingDevices.IsWatchdog(device))
             {
                 return new FenceDeviceReply(
-                    device.Id, device.Agent?.Type ?? "", node, LongestOf(configuration).TotalSeconds, 1, 0);
+                    device.Id, device.Agent?.Type ?? "", node, WatchdogWaitOf(configuration).TotalSeconds, 1, 0);
             }
 
             return new FenceDeviceReply(

@@ -35,7 +35,7 @@ internal static class FileWhyView
     /// <summary>Returns all valid subject names.</summary>
     public static IReadOnlyList<string> Names(Cib cib, PolicyReport report) =>
     [
-        .. CibNames.AllResources(cib.Configuration).Select(element => element.Id)
+        .. NameLookup.AllResources(cib.Configuration).Select(element => element.Id)
             .Concat(report.Resources.Select(resource => resource.Id))
             .Concat(report.Nodes.Select(node => node.Name))
             .Distinct(StringComparer.Ordinal),

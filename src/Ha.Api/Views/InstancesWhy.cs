@@ -11,7 +11,7 @@ internal static class InstancesWhy
     /// <summary>Returns the primitives and clone instances that a name covers; empty if the name is unknown.</summary>
     public static List<ResourcePlan> PartsOf(Cib cib, IReadOnlyList<ResourcePlan> resources, string name)
     {
-        var element = CibNames.AllResources(cib.Configuration).FirstOrDefault(item => item.Id == name);
+        var element = NameLookup.AllResources(cib.Configuration).FirstOrDefault(item => item.Id == name);
         if (element is null)
         {
             return [.. resources.Where(resource => resource.Id == name)];

@@ -26,11 +26,11 @@ internal static class PreviewView
         var applied = CibChanges.Apply(cib, change);
         var before = PolicyEngine.Plan(cib, now, withReasons: false);
         var plan = PolicyEngine.Plan(applied.Cib, now);
-        var members = WholeOf(cib.Configuration);
+        var members = TopLevelParents(cib.Configuration);
         var actions = new List<string>();
         var touched = new List<string>();
         foreach (var action in InOrder(plan.Graph).Where(action =>
-            action.Interval == TimeSpan.Zero && action.Task != OperationName.Monitor && IsDone(action)
+            action.Interval == TimeSpan.Zero && action.Task != OperationName.Monitor && IsRealAction(action)
             && !before.Graph.Actions.Any(other => other.Key == action.Key && other.Node == action.Node)))
         {
             actions.Add($"{action.Task} {action.ResourceId} on {action.Node}"
@@ -42,8 +42,8 @@ internal static class PreviewView
             }
         }
 
-        var stops = plan.Graph.Actions.Count(action => action.Task == OperationName.Stop && IsDone(action));
-        var starts = plan.Graph.Actions.Count(action => action.Task == OperationName.Start && IsDone(action));
+        var stops = plan.Graph.Actions.Count(action => action.Task == OperationName.Stop && IsRealAction(action));
+        var starts = plan.Graph.Actions.Count(action => action.Task == OperationName.Start && IsRealAction(action));
         return new Preview(
             new PlanReply
             {
@@ -65,19 +65,19 @@ internal static class PreviewView
             CibChange.SetMeta set => set.ResourceId,
             _ => "",
         };
-        var whole = WholeOf(cib.Configuration).GetValueOrDefault(named);
+        var whole = TopLevelParents(cib.Configuration).GetValueOrDefault(named);
         return [.. touched.Where(id => id != whole)];
     }
 
     // Maps each primitive to the top-level group, clone or bundle that contains it.
-    private static Dictionary<string, string> WholeOf(Configuration configuration) => configuration.Resources
+    private static Dictionary<string, string> TopLevelParents(Configuration configuration) => configuration.Resources
         .Where(resource => resource is not Primitive)
         .SelectMany(whole => ResourceTree.Of(whole).OfType<Primitive>().Select(part => (part.Id, Whole: whole.Id)))
         .DistinctBy(pair => pair.Id)
         .ToDictionary(pair => pair.Id, pair => pair.Whole, StringComparer.Ordinal);
 
     // True for actions with a real effect, which excludes pseudo-actions and clone notifications.
-    private static bool IsDone(GraphAction action) =>
+    private static bool IsRealAction(GraphAction action) =>
         action.Kind != ActionKind.Pseudo && action.Task != OperationName.Notify;
 
     // Sorts the actions into execution order, with dependencies first.

@@ -11,8 +11,8 @@ namespace Ha.Api.Views;
 /// actions in order with their reasons.</summary>
 internal static class SimulationView
 {
-    private const int LeastWidth = 28;
-    private const int MostWidth = 52;
+    private const int MinWidth = 28;
+    private const int MaxWidth = 52;
 
     /// <summary>Builds the reply.</summary>
     /// <param name="result">The simulation result, which must include a report.</param>
@@ -83,7 +83,7 @@ internal static class SimulationView
         var rows = Rows([.. reply.Steps.Where(step => step.Number > 0)], was);
         var stuck = Rows([.. reply.Steps.Where(step => step.Number == 0)], was);
         var width = Math.Clamp(
-            rows.Concat(stuck).Select(row => row.Phrase.Length).DefaultIfEmpty(0).Max(), LeastWidth, MostWidth);
+            rows.Concat(stuck).Select(row => row.Phrase.Length).DefaultIfEmpty(0).Max(), MinWidth, MaxWidth);
         text.Append(rows.Count == 0 ? "\nNothing is to be done.\n" : "\nWhat will be done, in order\n");
         Append(text, rows, width);
         if (stuck.Count > 0)
@@ -144,11 +144,11 @@ internal static class SimulationView
         }
 
         text.Append("\nWhat stays as it is, and why\n");
-        var width = Math.Clamp(rows.Max(row => row.Id.Length), 8, LeastWidth);
+        var width = Math.Clamp(rows.Max(row => row.Id.Length), 8, MinWidth);
         foreach (var row in rows)
         {
             var where = row.On.Count == 0 ? "stopped" : $"on {string.Join(" and ", row.On)}";
-            var because = StepView.With($"{row.Code}: {row.Text}", row.Source);
+            var because = StepView.WithSource($"{row.Code}: {row.Text}", row.Source);
             text.Append(CultureInfo.InvariantCulture, $"  {row.Id.PadRight(width)}  {where,-12}  {because}\n");
         }
     }
@@ -167,7 +167,7 @@ internal static class SimulationView
 
     private static IEnumerable<string> LackingOf(PolicyReport report) => report.Resources
         .Where(IsLacking)
-        .Select(resource => StepView.With(
+        .Select(resource => StepView.WithSource(
             $"{resource.Id}: {resource.Code}: {resource.Text}", SourceText.Of(resource.Origin)));
 
     private static bool IsLacking(ResourcePlan resource) => resource.IsWanted && resource.Code.Length > 0;

@@ -84,7 +84,7 @@ internal static class StatusView
             .Concat(status.Resources.SelectMany(WithMembers).Select(resource => resource.Id))
             .ToList();
         return names.FirstOrDefault(name => !known.Contains(name, StringComparer.Ordinal)) is { } unknown
-            ? CibNames.Missing("resource or node", unknown, known)
+            ? NameLookup.Missing("resource or node", unknown, known)
             : null;
     }
 
@@ -112,7 +112,7 @@ internal static class StatusView
                 "fencing is switched off: after a split, data may be destroyed", "set fencing-enabled = true");
         }
 
-        var isPaused = IsPaused(cib);
+        var isPaused = IsInMaintenance(cib);
         if (isPaused)
         {
             yield return new AttentionReply("the cluster is paused: nothing is started, stopped or watched", "ha resume");
@@ -152,7 +152,7 @@ internal static class StatusView
             yield return new AttentionReply($"{resource.Id}: {resource.Text}", $"ha why {resource.Id}");
         }
 
-        foreach (var words in AgentWords.Of(cib))
+        foreach (var words in AgentNotes.Of(cib))
         {
             yield return new AttentionReply(
                 $"{words.ResourceId} on {words.Node}: {words.Text}", $"ha why {words.ResourceId}");
@@ -160,7 +160,7 @@ internal static class StatusView
     }
 
     // True if the watchdog is the node's only fencing method and the node has not announced a working one.
-    private static bool IsWithoutFencing(Cib cib, string node) => WatchdogPromise.Counts(cib.Configuration)
+    private static bool IsWithoutFencing(Cib cib, string node) => WatchdogPromise.IsUsable(cib.Configuration)
         && cib.Status.Find(node) is { Join: "member" } state && WatchdogPromise.Of(state) is null
         && !FencingDevices.Attempts(cib.Configuration, node).Any(devices => !devices.Any(FencingDevices.IsWatchdog));
 
@@ -176,7 +176,7 @@ internal static class StatusView
         : "";
 
     /// <summary>True if the whole cluster is in maintenance mode.</summary>
-    public static bool IsPaused(Cib cib) =>
+    public static bool IsInMaintenance(Cib cib) =>
         BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"));
 
     // Until nodes are configured, lists the cluster engine's members.

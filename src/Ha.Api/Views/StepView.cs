@@ -8,7 +8,7 @@ namespace Ha.Api.Views;
 internal static class StepView
 {
     // The maximum number of dependencies listed for an action. The step numbers already show the order.
-    private const int MostWaits = 3;
+    private const int MaxWaitsShown = 3;
 
     /// <summary>Converts a numbered action of the whole plan.</summary>
     public static StepReply Of(PlannedStep step) => new(
@@ -51,29 +51,29 @@ internal static class StepView
         var parts = new List<string>();
         if (step is { Number: > 0, Code.Length: > 0 })
         {
-            parts.Add(With($"{step.Code}: {step.Why}", step.Source));
+            parts.Add(WithSource($"{step.Code}: {step.Why}", step.Source));
         }
 
         // Omit a resource's dependencies on its own actions, such as stop before start, unless the action is blocked.
         var waits = step.WaitsFor
             .Where(wait => step.Number == 0 || !wait.Text.StartsWith("it is ", StringComparison.Ordinal))
             .ToList();
-        foreach (var wait in waits.Take(MostWaits))
+        foreach (var wait in waits.Take(MaxWaitsShown))
         {
             var text = wait.Code is Cause.WaitsFor ? wait.Text : $"{wait.Code}: {wait.Text}";
-            parts.Add(step.Number == 0 ? With(text, wait.Source) : text);
+            parts.Add(step.Number == 0 ? WithSource(text, wait.Source) : text);
         }
 
-        if (waits.Count > MostWaits)
+        if (waits.Count > MaxWaitsShown)
         {
-            parts.Add($"and {waits.Count - MostWaits} more");
+            parts.Add($"and {waits.Count - MaxWaitsShown} more");
         }
 
         return string.Join("; ", parts);
     }
 
     /// <summary>Appends a source location in parentheses, unless the text already contains it.</summary>
-    public static string With(string text, string source)
+    public static string WithSource(string text, string source)
     {
         // Omit the parts of the source (element ID, file position) that the text already mentions.
         var comma = source.IndexOf(", ", StringComparison.Ordinal);

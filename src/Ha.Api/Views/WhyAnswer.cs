@@ -25,7 +25,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
             var origin = string.IsNullOrEmpty(resource.Origin.File) ? first?.Origin ?? Origin.None : resource.Origin;
             return With(
                 resource, "", new CauseReply(
-                    resource.Code, first?.Node ?? "", Fully(view, resource), SourceText.Of(origin)));
+                    resource.Code, first?.Node ?? "", DetailedText(view, resource), SourceText.Of(origin)));
         }
 
         return new WhyAnswer(
@@ -113,12 +113,12 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
 
     private static WhyAnswer With(ResourcePlan resource, string more, CauseReply cause)
     {
-        var text = StepView.With($"{cause.Code}: {cause.Text}", cause.Source);
+        var text = StepView.WithSource($"{cause.Code}: {cause.Text}", cause.Source);
         return new WhyAnswer($"{Where(resource)}{more}: {text}{(text.EndsWith('?') ? "" : ".")}", cause);
     }
 
     // Expands the scheduler's reason text with details from the CIB.
-    private static string Fully(ReplicaView view, ResourcePlan resource)
+    private static string DetailedText(ReplicaView view, ResourcePlan resource)
     {
         if (resource.Code is Cause.WaitsForFencing or Cause.NodeUnclean)
         {

@@ -8,7 +8,7 @@ namespace Ha.Api.Views;
 /// responsible.</summary>
 internal static class WhyNext
 {
-    private const string Mended = "     after the cause is mended";
+    private const string AfterFixHint = "     after the cause is mended";
 
     /// <summary>Returns the suggestions for one primitive.</summary>
     public static IEnumerable<string> Of(ReplicaView view, ResourcePlan resource)
@@ -26,7 +26,7 @@ internal static class WhyNext
             Cause.StartFailed or Cause.ThresholdReached or Cause.OperationTimeout or Cause.BinaryMissing
                 or Cause.AgentMissing or Cause.HostUnfit or Cause.BadConfiguration or Cause.NotPermitted
                 or Cause.ActionMissing or Cause.StopFailedBlocked or Cause.OnFailBlock or Cause.OnFailStop
-                or Cause.OnFailBan or Cause.OnFailStandby => [$"ha cleanup {resource.Id}{Mended}"],
+                or Cause.OnFailBan or Cause.OnFailStandby => [$"ha cleanup {resource.Id}{AfterFixHint}"],
             Cause.MaintenanceCluster => ["ha resume"],
             Cause.MaintenanceResource => [$"ha resume {resource.Id}"],
             Cause.MaintenanceNode => resource.ActiveOn.Select(node => $"ha node maintenance {node} --off"),

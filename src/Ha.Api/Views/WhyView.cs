@@ -47,8 +47,8 @@ internal static class WhyView
     /// <param name="why">The reply; returned unchanged unless it concerns a resource with such a rule.</param>
     /// <param name="cib">The CIB.</param>
     /// <param name="now">The current time in Unix seconds.</param>
-    public static WhyReply WithTurn(WhyReply why, Cib cib, long now) =>
-        RuleTurns.Next(cib, InstanceId.ResourceOf(why.Resource), now) is { } turn
+    public static WhyReply WithNextRuleChange(WhyReply why, Cib cib, long now) =>
+        NextRuleChange.Next(cib, InstanceId.ResourceOf(why.Resource), now) is { } turn
             ? why with
             {
                 NextRule = new RuleTurnReply(

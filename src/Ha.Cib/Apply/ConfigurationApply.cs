@@ -8,7 +8,7 @@ internal static class ConfigurationApply
     public static ApplyResult Set(Cib cib, CibChange.SetConfiguration set) =>
         set.ExpectedRevision is { } expected && expected != cib.Revision
             ? CibChanges.Refuse(cib, $"{CibChanges.RevisionMoved}{cib.Revision}, not {expected}")
-            : Doubled(set.Configuration) is { } id
+            : DuplicateId(set.Configuration) is { } id
             ? CibChanges.Refuse(cib, $"the id '{id}' is used twice")
             : TooManyVoters(cib.Configuration, set.Configuration) is { Length: > 0 } changed
             ? CibChanges.Refuse(
@@ -28,7 +28,7 @@ internal static class ConfigurationApply
 
     // Returns an ID that is used twice, or null. The file reader rejects duplicates earlier; this check covers
     // configurations from other sources.
-    private static string? Doubled(Configuration configuration) =>
+    private static string? DuplicateId(Configuration configuration) =>
         configuration.Resources.SelectMany(ResourceTree.Of).Select(resource => $"{resource.Id}")
             .Concat(configuration.Templates.Select(template => template.Id))
             .Concat(configuration.Nodes.Select(node => $"node {node.Name}"))
@@ -188,11 +188,11 @@ internal static class ConfigurationApply
     private static Status WithFormer(Status status, Configuration before, Configuration after)
     {
         var known = status.Nodes.SelectMany(node => node.History).Select(history =>
-            OperationApply.Bare(history.ResourceId))
+            OperationApply.BaseId(history.ResourceId))
             .ToHashSet(StringComparer.Ordinal);
-        var now = Whole(after).ToDictionary(primitive => primitive.Id, StringComparer.Ordinal);
+        var now = ResolvedPrimitives(after).ToDictionary(primitive => primitive.Id, StringComparer.Ordinal);
         var former = status.Former
-            .Concat(Whole(before).Where(old => !now.TryGetValue(old.Id, out var same)
+            .Concat(ResolvedPrimitives(before).Where(old => !now.TryGetValue(old.Id, out var same)
                 || same.Agent != old.Agent || same.Parameters != old.Parameters))
             .Where(old => known.Contains(old.Id))
             .Distinct()
@@ -205,7 +205,7 @@ internal static class ConfigurationApply
         };
     }
 
-    private static IEnumerable<Primitive> Whole(Configuration configuration) => configuration.Resources
+    private static IEnumerable<Primitive> ResolvedPrimitives(Configuration configuration) => configuration.Resources
         .SelectMany(ResourceTree.Of)
         .OfType<Primitive>()
         .Select(primitive => configuration.Templates.FirstOrDefault(template => template.Id == primitive.TemplateId)

@@ -63,7 +63,7 @@ internal static class FencingApply
         var status = cib.Status with { Fencing = cib.Status.Fencing.SetItem(index, record) };
         return CibChanges.Done(
             cib, result.State == FencingState.Succeeded && record.Action != "on"
-                ? Harmless(cib, status, record.Target) : status);
+                ? MarkFenced(cib, status, record.Target) : status);
     }
 
     public static ApplyResult Confirm(Cib cib, CibChange.ConfirmOff confirm)
@@ -97,11 +97,11 @@ internal static class FencingApply
             CompletedAt = confirm.At,
         };
         return CibChanges.Done(
-            cib, Harmless(cib, cib.Status with { Fencing = Bounded(pending.Add(record)) }, confirm.Node));
+            cib, MarkFenced(cib, cib.Status with { Fencing = Bounded(pending.Add(record)) }, confirm.Node));
     }
 
-    private static Status Harmless(Cib cib, Status status, string node) =>
-        status.With(MembershipApply.Harmless(CibChanges.StateOf(cib, node)));
+    private static Status MarkFenced(Cib cib, Status status, string node) =>
+        status.With(MembershipApply.Fenced(CibChanges.StateOf(cib, node)));
 
     private static int PendingIndex(Cib cib, string requestId)
     {

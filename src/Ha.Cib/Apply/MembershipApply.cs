@@ -16,8 +16,8 @@ internal static class MembershipApply
             if (!start.Members.Any(member => member.Node == state.Name))
             {
                 status = status.With(
-                    start.FenceBasis.Contains(state.Name) ? Harmless(state)
-                    : start.Ring.Contains(state.Name) ? WithoutProgram(state, start.At)
+                    start.FenceBasis.Contains(state.Name) ? Fenced(state)
+                    : start.Ring.Contains(state.Name) ? WithoutDaemon(state, start.At)
                     : Absent(state));
             }
         }
@@ -51,7 +51,7 @@ internal static class MembershipApply
             Join = Member,
             Expected = Member,
             Attributes = isSameProgram ? state.Attributes : [],
-            History = isSameProgram ? WithoutVoid(state.History, report) : OnlyLater(state.History, report),
+            History = isSameProgram ? WithoutAbandoned(state.History, report) : OnlyLater(state.History, report),
         };
         var status = cib.Status.With(next);
         return CibChanges.Done(cib, isSameProgram ? status : WithoutFencing(status, report));
@@ -88,7 +88,7 @@ internal static class MembershipApply
 
     /// <summary>Returns the state of a node that is confirmed off: cleanly down, without history or transient
     /// attributes.</summary>
-    public static NodeState Harmless(NodeState state) => new()
+    public static NodeState Fenced(NodeState state) => new()
     {
         Name = state.Name,
         Id = state.Id,
@@ -105,7 +105,7 @@ internal static class MembershipApply
 
     // Returns the state of a node whose host is up but whose daemon is down. Its resources keep running, and it is
     // fenced if the daemon does not return in time.
-    private static NodeState WithoutProgram(NodeState state, long at) => state with
+    private static NodeState WithoutDaemon(NodeState state, long at) => state with
     {
         IsMember = true,
         IsProcessUp = false,
@@ -145,7 +145,7 @@ internal static class MembershipApply
 
     /// <summary>Drops the pending entries that the node had seen when it prepared its report but did not list. They
     /// will never run.</summary>
-    private static ValueList<ResourceHistory> WithoutVoid(
+    private static ValueList<ResourceHistory> WithoutAbandoned(
         ValueList<ResourceHistory> history, CibChange.ReportNode report) =>
         history
             .Select(resource => resource with

@@ -42,7 +42,7 @@ internal static class MoveApply
         var isByRole = cib.Configuration.Resources.Any(resource =>
             resource.Id == resourceId && resource is Clone clone && IsPromotable(clone));
         return cib.Status.Nodes
-            .Where(state => state.History.Any(history => ids.Contains(OperationApply.Bare(history.ResourceId))
+            .Where(state => state.History.Any(history => ids.Contains(OperationApply.BaseId(history.ResourceId))
                 && (isByRole ? ActivityChecks.WasPromoted(history) : ActivityChecks.WasActive(history))))
             .Select(state => state.Name)
             .Order(StringComparer.Ordinal)

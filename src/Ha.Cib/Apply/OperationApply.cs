@@ -39,7 +39,7 @@ internal static class OperationApply
             {
                 // The executor cancels the resource's monitors before this operation, so a monitor that is still
                 // pending will never report.
-                state = Map(state, operation.ResourceId, known =>
+                state = FilterEntries(state, operation.ResourceId, known =>
                     known is not { Status: OperationStatus.Pending, Interval.Ticks: > 0 });
             }
 
@@ -68,7 +68,7 @@ internal static class OperationApply
         }
 
         var history = Find(state, result.ResourceId);
-        if (result.IsLate || IsEnded(history, result.Entry))
+        if (result.IsLate || IsCanceledMonitor(history, result.Entry))
         {
             // A canceled monitor has no history entry by which a duplicate could be recognized, so compare the failure
             // time instead.
@@ -107,7 +107,8 @@ internal static class OperationApply
 
         if (entry.Operation == OperationName.Stop && result.Failure is null)
         {
-            next = Map(next, result.ResourceId, item => item.Interval == TimeSpan.Zero || IsFailureRecord(item));
+            next = FilterEntries(
+                next, result.ResourceId, item => item.Interval == TimeSpan.Zero || IsFailureRecord(item));
         }
 
         if (result.Failure is { } failure)
@@ -120,7 +121,8 @@ internal static class OperationApply
 
     // Returns true for the result of a recurring monitor that has been canceled, for example by a stop. Recording it
     // could make a stopped resource appear to be running.
-    private static bool IsEnded(ResourceHistory? history, HistoryEntry entry) => entry.Interval > TimeSpan.Zero
+    private static bool IsCanceledMonitor(ResourceHistory? history, HistoryEntry entry) =>
+        entry.Interval > TimeSpan.Zero
         && !(history?.Entries.Any(known => known.TransitionKey == entry.TransitionKey) ?? false);
 
     public static ApplyResult Forget(Cib cib, CibChange.ForgetHistory forget)
@@ -130,7 +132,7 @@ internal static class OperationApply
             return CibChanges.Refuse(cib, $"nothing is known of {forget.Node}");
         }
 
-        var next = Map(state, forget.ResourceId, entry => forget.OperationKey is not null
+        var next = FilterEntries(state, forget.ResourceId, entry => forget.OperationKey is not null
             && entry.OperationKey != forget.OperationKey && KeyOf(forget.ResourceId, entry) != forget.OperationKey);
         return CibChanges.Done(cib, cib.Status.With(next));
     }
@@ -151,7 +153,7 @@ internal static class OperationApply
                 && entry.Status is not (OperationStatus.Done or OperationStatus.Pending))
             .Select(entry => entry.OperationKey)
             .ToHashSet(StringComparer.Ordinal);
-        var next = Map(state, forget.ResourceId, entry => !monitors.Contains(entry.OperationKey));
+        var next = FilterEntries(state, forget.ResourceId, entry => !monitors.Contains(entry.OperationKey));
         return CibChanges.Done(cib, cib.Status.With(WithoutFailures(
             next, resource => resource == forget.ResourceId)));
     }
@@ -169,8 +171,8 @@ internal static class OperationApply
         {
             var failed = FailedResources(state);
             bool Cleaned(string resource) => ids is null
-                ? failed.Contains(Bare(resource))
-                : ids.Contains(resource) || ids.Contains(Bare(resource));
+                ? failed.Contains(BaseId(resource))
+                : ids.Contains(resource) || ids.Contains(BaseId(resource));
             // Keep the history of a node that cannot be probed. Otherwise resources that still run there would be
             // started elsewhere.
             var canBeProbed = state is { IsMember: true, IsProcessUp: true } || state.Expected == "down";
@@ -186,7 +188,7 @@ internal static class OperationApply
     }
 
     /// <summary>Returns a resource ID without its clone instance number.</summary>
-    public static string Bare(string resourceId)
+    public static string BaseId(string resourceId)
     {
         var colon = resourceId.IndexOf(':', StringComparison.Ordinal);
         return colon < 0 ? resourceId : resourceId[..colon];
@@ -242,7 +244,7 @@ internal static class OperationApply
     }
 
     private static NodeState RemovePending(NodeState state, string resourceId, string transitionKey) =>
-        Map(state, resourceId, entry => entry.Status != OperationStatus.Pending
+        FilterEntries(state, resourceId, entry => entry.Status != OperationStatus.Pending
             || entry.TransitionKey != transitionKey);
 
     private static NodeState WithoutFailures(NodeState state, Func<string, bool> isOver) => state with
@@ -260,7 +262,8 @@ internal static class OperationApply
 
     // Keeps only the entries of one resource that satisfy the predicate, and removes the resource's history if none
     // remain.
-    private static NodeState Map(NodeState state, string resourceId, Func<HistoryEntry, bool> keep) => state with
+    private static NodeState FilterEntries(NodeState state, string resourceId, Func<HistoryEntry, bool> keep) =>
+        state with
     {
         History = state.History
             .Select(history => history.ResourceId != resourceId
@@ -288,7 +291,7 @@ internal static class OperationApply
     }
 
     private static string FailureSuffix(string resourceId, HistoryEntry entry) => string.Create(
-        CultureInfo.InvariantCulture, $"{Bare(resourceId)}#{entry.Operation}_{(long)entry.Interval.TotalMilliseconds}");
+        CultureInfo.InvariantCulture, $"{BaseId(resourceId)}#{entry.Operation}_{(long)entry.Interval.TotalMilliseconds}");
 
     private static string? AttributeOf(NodeState state, string name) =>
         state.Attributes.SelectMany(set => set.Values).FirstOrDefault(pair => pair.Name == name).Value;
@@ -300,7 +303,7 @@ internal static class OperationApply
             .Concat(state.History
                 .Where(history => history.Entries.Any(entry =>
                     entry.Id.EndsWith("_last_failure_0", StringComparison.Ordinal)))
-                .Select(history => Bare(history.ResourceId)))
+                .Select(history => BaseId(history.ResourceId)))
             .ToHashSet(StringComparer.Ordinal);
 
     private static string? FailureResource(string attribute)

@@ -37,17 +37,17 @@ internal static class AlertReader
         };
         foreach (var unknown in alert.Events.Where(one => !s_events.Contains(one, StringComparer.Ordinal)))
         {
-            Wrong(body, "events", $"has '{unknown}'; write some of: {string.Join(", ", s_events)}", Suggestion.For(unknown, s_events));
+            ReportError(body, "events", $"has '{unknown}'; write some of: {string.Join(", ", s_events)}", Suggestion.For(unknown, s_events));
         }
 
-        if (TimePattern.Wrong(alert.TimestampFormat) is { } wrong)
+        if (TimePattern.FirstInvalid(alert.TimestampFormat) is { } wrong)
         {
-            Wrong(body, "timestamp-format", $"has '{wrong}'", $"write some of: {TimePattern.Known}");
+            ReportError(body, "timestamp-format", $"has '{wrong}'", $"write some of: {TimePattern.Known}");
         }
 
         if (!alert.Attributes.IsEmpty && !alert.Events.Contains("attributes"))
         {
-            Wrong(body, "attributes", "says of which attributes to tell, and events does not have them", "events = [attributes]");
+            ReportError(body, "attributes", "says of which attributes to tell, and events does not have them", "events = [attributes]");
         }
 
         CheckSecrets(parameters, alert);
@@ -60,7 +60,7 @@ internal static class AlertReader
         return alert;
     }
 
-    private static void Wrong(FileScope body, string name, string what, string fix) =>
+    private static void ReportError(FileScope body, string name, string what, string fix) =>
         body.Diagnostics.Error("HA2011", body.PlaceOf(name), $"{body.Join(name)} {what}", fix);
 
     private static void CheckSecrets(FileScope? parameters, Alert alert)
@@ -82,7 +82,7 @@ internal static class AlertReader
         if (known.Path is null)
         {
             string[] paths = [.. s_builtIn.Select(one => one.Path)];
-            Wrong(body, "path", $"is '{alert.Path}'; built in are: {string.Join(", ", paths)}", Suggestion.For(alert.Path, paths));
+            ReportError(body, "path", $"is '{alert.Path}'; built in are: {string.Join(", ", paths)}", Suggestion.For(alert.Path, paths));
             return;
         }
 
@@ -93,24 +93,24 @@ internal static class AlertReader
         }
         else if (known.Recipients is null && !alert.Recipients.IsEmpty)
         {
-            Wrong(body, "recipients", $"is for others than {alert.Path}", "leave it out");
+            ReportError(body, "recipients", $"is for others than {alert.Path}", "leave it out");
         }
 
         foreach (var recipient in alert.Recipients.Where(one => !SecretChecks.IsReference(one)))
         {
             var isRight = alert.Path == Alert.Mail
                 ? recipient.IndexOf('@') is > 0 and var at && at < recipient.Length - 1
-                    && !recipient.Any(letter => letter == ' ' || PlainText.IsHidden(letter))
+                    && !recipient.Any(letter => letter == ' ' || PlainText.IsUnsafe(letter))
                 : Uri.TryCreate(recipient, UriKind.Absolute, out var address) && address.Scheme is "http" or "https";
             if (!isRight)
             {
-                Wrong(body, "recipients", $"has '{recipient}'", $"write {known.Recipients}");
+                ReportError(body, "recipients", $"has '{recipient}'", $"write {known.Recipients}");
             }
         }
 
         if (alert.Parameters.GetValueOrDefault("tls") is { } tls and not ("auto" or "always" or "never"))
         {
-            Wrong(parameters!, "tls", $"is '{tls}'", "write auto (where the server offers it), always, or never");
+            ReportError(parameters!, "tls", $"is '{tls}'", "write auto (where the server offers it), always, or never");
         }
     }
 }

@@ -27,7 +27,7 @@ public static class ClusterFileReader
             HoconEnvironment? environment = null, AgentFileRules? agents = null)
     {
         var document = HoconDocument.ParseAll(
-            [.. parts.Select(part => (part.File, WithLines(part.Bytes)))], files, environment);
+            [.. parts.Select(part => (part.File, NormalizeLineEndings(part.Bytes)))], files, environment);
         if (document.Root is not { } read)
         {
             return new ClusterFile(null, document.Diagnostics);
@@ -59,7 +59,8 @@ public static class ClusterFileReader
         return new ClusterFile(
             context.Diagnostics.HasErrors ? null : configuration,
             [
-                .. document.Diagnostics.Where(item => !IsSaidBetter(item, context)).Concat(context.Diagnostics.Items)
+                .. document.Diagnostics.Where(item => !IsSupersededByError(item, context)).Concat(
+                    context.Diagnostics.Items)
                     .OrderBy(item => order.IndexOf(item.At.File))
                     .ThenBy(item => item.At.File, StringComparer.Ordinal)
                     .ThenBy(item => item.At.Line)
@@ -69,7 +70,8 @@ public static class ClusterFileReader
 
     // Converts classic Mac line endings (CR only) to LF. Otherwise a comment on the first line would swallow the whole
     // file.
-    private static byte[] WithLines(byte[] bytes) => bytes.Contains((byte)'\n') || !bytes.Contains((byte)'\r')
+    private static byte[] NormalizeLineEndings(byte[] bytes) =>
+        bytes.Contains((byte)'\n') || !bytes.Contains((byte)'\r')
         ? bytes : [.. bytes.Select(one => one == (byte)'\r' ? (byte)'\n' : one)];
 
     /// <summary>Reads a configuration from a single string.</summary>
@@ -78,7 +80,7 @@ public static class ClusterFileReader
         Read([(file, System.Text.Encoding.UTF8.GetBytes(text))], agents: agents);
 
     // True for a HOCON syntax warning at a position where schema validation already reports an error.
-    private static bool IsSaidBetter(Diagnostic diagnostic, ReadContext context) =>
+    private static bool IsSupersededByError(Diagnostic diagnostic, ReadContext context) =>
         diagnostic.Severity == Severity.Warning
         && context.Diagnostics.Items.Any(item => item.Severity == Severity.Error && item.At == diagnostic.At);
 
@@ -93,7 +95,7 @@ public static class ClusterFileReader
             NameChecks.Check(name, cluster!.PlaceOf("name"), context.Diagnostics);
         }
 
-        RefuseLater(scope);
+        RejectUnsupportedSections(scope);
         var templates = scope.Objects("templates").Select(item => ResourceReader.TemplateOf(item.Id, item.Body))
             .ToValueList();
         var resources = ResourceReader.Read(scope, context);
@@ -125,7 +127,7 @@ public static class ClusterFileReader
         return configuration;
     }
 
-    private static void RefuseLater(FileScope scope)
+    private static void RejectUnsupportedSections(FileScope scope)
     {
         foreach (var (section, fix) in ((string, string)[])[
             ("bundles", "remove them"), ("acls", "remove them; cluster.properties.access-admins and its like name who may do what")])

@@ -15,15 +15,15 @@ internal static class ConfigurationChecks
         var diagnostics = context.Diagnostics;
         var ids = Ids(configuration).ToList();
         var constraints = configuration.Constraints.Select(constraint => (constraint.Id, constraint.Origin));
-        CheckOnce(ids.Concat(configuration.Tags.Select(tag => (tag.Id, tag.Origin))), diagnostics);
-        CheckOnce(constraints, diagnostics);
+        CheckUnique(ids.Concat(configuration.Tags.Select(tag => (tag.Id, tag.Origin))), diagnostics);
+        CheckUnique(constraints, diagnostics);
         CheckReferences(configuration, ids.Select(item => item.Id), context);
         CheckNodes(configuration, diagnostics);
         CheckOrders(configuration, diagnostics);
         CheckFencing(configuration, diagnostics);
     }
 
-    private static void CheckOnce(IEnumerable<(string Id, Origin Origin)> ids, DiagnosticList diagnostics)
+    private static void CheckUnique(IEnumerable<(string Id, Origin Origin)> ids, DiagnosticList diagnostics)
     {
         foreach (var twice in ids.GroupBy(item => item.Id, StringComparer.Ordinal).Where(group => group.Count() > 1))
         {
@@ -107,7 +107,7 @@ internal static class ConfigurationChecks
         var done = new HashSet<string>(StringComparer.Ordinal);
         foreach (var first in orders.Select(group => group.Key).Order(StringComparer.Ordinal))
         {
-            if (Loop(first, orders, [], done) is { } loop)
+            if (FindCycle(first, orders, [], done) is { } loop)
             {
                 diagnostics.Error(
                     "HA2034", PlaceOf(loop[^1].Origin),
@@ -119,7 +119,7 @@ internal static class ConfigurationChecks
         }
     }
 
-    private static List<OrderConstraint>? Loop(
+    private static List<OrderConstraint>? FindCycle(
         string at, ILookup<string, OrderConstraint> orders, List<OrderConstraint> way, HashSet<string> done)
     {
         var begin = way.FindIndex(order => order.First == at);
@@ -136,7 +136,7 @@ internal static class ConfigurationChecks
         foreach (var order in orders[at])
         {
             way.Add(order);
-            if (Loop(order.Then!, orders, way, done) is { } found)
+            if (FindCycle(order.Then!, orders, way, done) is { } found)
             {
                 return found;
             }

@@ -9,13 +9,13 @@ internal static class FencingChecks
 {
     // Agents that report success without powering anything off. They are valid only in a fencing level that also has a
     // real device.
-    private static readonly string[] s_harmless = ["fence_heuristics_ping", "fence_dummy"];
+    private static readonly string[] s_noOpAgents = ["fence_heuristics_ping", "fence_dummy"];
 
     // These agents remove a node's reservation key from the shared disks, so each node must have registered its key
     // first (unfencing).
     private static readonly string[] s_unfencing = ["fence_scsi", "fence_mpath"];
 
-    private static readonly string[] s_switching = ["off", "reboot", "cycle", "diag"];
+    private static readonly string[] s_powerActions = ["off", "reboot", "cycle", "diag"];
 
     /// <summary>Checks all fence devices, and all uses of requires = unfencing.</summary>
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
@@ -25,10 +25,10 @@ internal static class FencingChecks
             .OfType<Primitive>().Where(primitive => primitive.IsFencingDevice).ToList();
         foreach (var device in devices)
         {
-            Unfencing(device, diagnostics);
-            Actions(device, diagnostics);
-            Plugs(device, diagnostics);
-            if (s_harmless.Contains(device.Agent?.Type) && IsAlone(configuration, device))
+            CheckUnfencing(device, diagnostics);
+            CheckActions(device, diagnostics);
+            CheckSharedPlugs(device, diagnostics);
+            if (s_noOpAgents.Contains(device.Agent?.Type) && LacksRealDevice(configuration, device))
             {
                 Warn(
                     "HA2136", device.Origin, $"'{device.Id}': {device.Agent!.Type} says that it has fenced, and switches nothing",
@@ -36,7 +36,7 @@ internal static class FencingChecks
             }
         }
 
-        SameMachine(devices, diagnostics);
+        CheckSharedAddresses(devices, diagnostics);
         foreach (var sets in configuration.Resources.SelectMany(ResourceTree.Of).Select(resource => resource.Meta)
             .Append(configuration.ResourceDefaults))
         {
@@ -63,7 +63,7 @@ internal static class FencingChecks
     /// <summary>The suggested fix that accompanies <see cref="CannotUnfence"/>.</summary>
     public const string InsteadOfUnfencing = "take a device that switches the host off, or fence_sbd on a shared disk";
 
-    private static void Unfencing(Primitive device, DiagnosticList diagnostics)
+    private static void CheckUnfencing(Primitive device, DiagnosticList diagnostics)
     {
         if (NeedsUnfencing(device))
         {
@@ -71,11 +71,11 @@ internal static class FencingChecks
         }
     }
 
-    private static void Actions(Primitive device, DiagnosticList diagnostics)
+    private static void CheckActions(Primitive device, DiagnosticList diagnostics)
     {
         foreach (var action in (string[])["off", "reboot"])
         {
-            if (device.Parameters.Written($"pcmk_{action}_action") is { Value: { } done } pair && !s_switching.Contains(done))
+            if (device.Parameters.Written($"pcmk_{action}_action") is { Value: { } done } pair && !s_powerActions.Contains(done))
             {
                 Warn(
                     "HA2135", pair.Origin, $"'{device.Id}': {pair.Name}={done} switches nothing off, and counts as fencing",
@@ -94,7 +94,7 @@ internal static class FencingChecks
     }
 
     // Warns if two nodes map to the same plug, because fencing one node would also fence the other.
-    private static void Plugs(Primitive device, DiagnosticList diagnostics)
+    private static void CheckSharedPlugs(Primitive device, DiagnosticList diagnostics)
     {
         if (device.Parameters.Written("pcmk_host_map") is not { Value: { } text } map)
         {
@@ -111,7 +111,7 @@ internal static class FencingChecks
     }
 
     // Warns if two devices for different nodes have the same address, because one of them would fence the wrong node.
-    private static void SameMachine(List<Primitive> devices, DiagnosticList diagnostics)
+    private static void CheckSharedAddresses(List<Primitive> devices, DiagnosticList diagnostics)
     {
         var alike = devices
             .Where(device => device.Parameters.Written("pcmk_host_map") is null
@@ -133,11 +133,11 @@ internal static class FencingChecks
         }
     }
 
-    private static bool IsAlone(Configuration configuration, Primitive device)
+    private static bool LacksRealDevice(Configuration configuration, Primitive device)
     {
         var levels = configuration.FencingLevels.Where(level => level.Devices.Contains(device.Id)).ToList();
         bool Pretends(string id) => configuration.Resources.OfType<Primitive>().Any(one =>
-            one.Id == id && s_harmless.Contains(one.Agent?.Type));
+            one.Id == id && s_noOpAgents.Contains(one.Agent?.Type));
         return levels.Count == 0 || levels.Any(level => level.Devices.All(Pretends));
     }
 

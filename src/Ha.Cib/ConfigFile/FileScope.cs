@@ -37,7 +37,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         {
             null or HoconScalar { IsNull: true } => null,
             HoconObject inner => new FileScope(inner, Join(name), context),
-            var other => Wrong<FileScope>(other, name, "an object { ... }"),
+            var other => ReportWrongType<FileScope>(other, name, "an object { ... }"),
         };
     }
 
@@ -84,13 +84,13 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
                     }
                     else
                     {
-                        Wrong<string>(item, name, "a list of objects [{ ... }]");
+                        ReportWrongType<string>(item, name, "a list of objects [{ ... }]");
                     }
                 }
 
                 break;
             default:
-                Wrong<string>(value, name, "a list of objects [{ ... }]");
+                ReportWrongType<string>(value, name, "a list of objects [{ ... }]");
                 break;
         }
     }
@@ -103,7 +103,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         {
             null or HoconScalar { IsNull: true } => null,
             HoconScalar scalar => scalar.Text,
-            var other => Wrong<string>(other, name, "a text"),
+            var other => ReportWrongType<string>(other, name, "a text"),
         };
     }
 
@@ -205,7 +205,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
                 {
                     if (item is not HoconScalar text)
                     {
-                        Wrong<string>(item, name, "a list of names");
+                        ReportWrongType<string>(item, name, "a list of names");
                     }
                     else if (!IsSeveralWords(text))
                     {
@@ -215,7 +215,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
 
                 return texts.ToValueList();
             case var other:
-                Wrong<string>(other, name, "a list [ ... ]");
+                ReportWrongType<string>(other, name, "a list [ ... ]");
                 return [];
         }
     }
@@ -315,7 +315,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
             if (definition is null || scalar.IsNull
                 || ValueChecks.Check(Join(item.Name), definition, scalar, Diagnostics))
             {
-                var text = definition is null ? scalar.Text : ValueChecks.Normal(definition, scalar.Text);
+                var text = definition is null ? scalar.Text : ValueChecks.Normalize(definition, scalar.Text);
                 values.Add(new NameValue(name, scalar.IsNull ? null : text, OriginOf(item.At)));
             }
         }
@@ -328,7 +328,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
     {
         var definition = catalog?.FirstOrDefault(known => known.Name == item.Name || known.Alias == item.Name);
         if (catalog is not null && definition is null
-            && !(ReferenceEquals(catalog, PropertyCatalog.Cluster) && PropertyCatalog.IsOfAgent(item.Name)))
+            && !(ReferenceEquals(catalog, PropertyCatalog.Cluster) && PropertyCatalog.IsAgentProperty(item.Name)))
         {
             Diagnostics.Error(
                 "HA2009", item.At, $"unknown key {item.Name} in {path}",
@@ -381,7 +381,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
             ? text
             : null;
 
-    private T? Wrong<T>(HoconValue value, string name, string expected)
+    private T? ReportWrongType<T>(HoconValue value, string name, string expected)
         where T : class
     {
         Diagnostics.Error("HA2012", value.At, $"{Join(name)} must be {expected}, not {value.Kind}");

@@ -12,7 +12,7 @@ public static class NameChecks
     public const int MaxLength = 256;
 
     // Each of these characters is special to a shell, SQL, XML or a file system.
-    private const string Refused = "\"'`\\/$;|&<>";
+    private const string ForbiddenCharacters = "\"'`\\/$;|&<>";
 
     /// <summary>The suggested fix for an invalid name.</summary>
     public const string Fix = "use letters, digits, '_', '-', '.' and ':'";
@@ -25,20 +25,20 @@ public static class NameChecks
         { Length: > MaxLength } => $"it has more than {MaxLength} characters",
         ['-', ..] => "it begins with '-'",
         "." or ".." => "it is the name of a folder",
-        _ when name.Any(PlainText.IsHidden) => "it has a control character in it",
+        _ when name.Any(PlainText.IsUnsafe) => "it has a control character in it",
         _ when char.IsWhiteSpace(name[0]) || char.IsWhiteSpace(name[^1]) => "it has a blank at its end",
-        _ when name.FirstOrDefault(letter => Refused.Contains(letter)) is not '\0' and var bad => $"it has {bad} in it",
+        _ when name.FirstOrDefault(letter => ForbiddenCharacters.Contains(letter)) is not '\0' and var bad => $"it has {bad} in it",
         _ => null,
     };
 
     /// <summary>Returns the name truncated and sanitized for use in a message.</summary>
-    public static string Shown(string name) =>
+    public static string ForDisplay(string name) =>
         PlainText.Line(name.Length > MaxLength ? name[..MaxLength] + "..." : name);
 
     /// <summary>Returns an error message for the first invalid name in a configuration that was not read from a file;
     /// null if all names are valid.</summary>
     public static string? FirstProblem(Configuration configuration) => NamesOf(configuration)
-        .Select(name => Problem(name) is { } problem ? $"'{Shown(name)}' cannot be a name: {problem}; {Fix}" : null)
+        .Select(name => Problem(name) is { } problem ? $"'{ForDisplay(name)}' cannot be a name: {problem}; {Fix}" : null)
         .FirstOrDefault(problem => problem is not null);
 
     /// <summary>Reports an error if a name in a configuration file is invalid.</summary>
@@ -46,7 +46,7 @@ public static class NameChecks
     {
         if (Problem(name) is { } problem)
         {
-            diagnostics.Error("HA2046", at, $"'{Shown(name)}' cannot be a name: {problem}", Fix);
+            diagnostics.Error("HA2046", at, $"'{ForDisplay(name)}' cannot be a name: {problem}", Fix);
         }
     }
 

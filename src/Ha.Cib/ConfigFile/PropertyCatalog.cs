@@ -124,7 +124,7 @@ public static class PropertyCatalog
     /// <summary>True for a cluster property that an agent uses for its own data, such as replication state. Such a name
     /// contains an underscore, which built-in options never do, and is not a likely misspelling of a built-in
     /// option.</summary>
-    public static bool IsOfAgent(string name) =>
+    public static bool IsAgentProperty(string name) =>
         name.Contains('_', StringComparison.Ordinal) && name.Replace('_', '-') is var dashed
         && !Cluster.Any(known => known.Name == dashed || known.Alias == dashed)
         && Suggestion.Nearest(

@@ -23,7 +23,7 @@ public static class ReferenceText
 
             """);
         text.Append("cluster {\n  properties {\n");
-        Keys(text, [.. PropertyCatalog.Cluster.Where(SupportChecks.IsActedOn)], "    ", isComment: false);
+        Keys(text, [.. PropertyCatalog.Cluster.Where(SupportChecks.IsSupported)], "    ", isComment: false);
         text.Append("  }\n}\n\n# What corosync.conf says, written down for 'ha rehearse', which plays the cluster with it. corosync reads its own file\n"
             + "# alone, and the embedded engine needs none of this.\nquorum {\n");
         Keys(text, PropertyCatalog.Quorum, "  ", isComment: false);

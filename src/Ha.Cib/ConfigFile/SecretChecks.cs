@@ -9,10 +9,10 @@ public static class SecretChecks
     private static readonly string[] s_references = ["secret://", "file://", "cred://"];
 
     /// <summary>True if the parameter's value is a secret and must never be displayed.</summary>
-    public static bool IsSecret(string name) => SecretNames.Has(name);
+    public static bool IsSecret(string name) => SecretNames.IsSecret(name);
 
     /// <summary>Returns the value for display, with plain-text secrets masked.</summary>
-    public static string Shown(string name, string value) =>
+    public static string Masked(string name, string value) =>
         IsSecret(name) && !IsReference(value) && value.Length > 0 ? "*****" : value;
 
     /// <summary>True if the value is a reference to a secret rather than the secret itself.</summary>

@@ -23,7 +23,8 @@ internal static class SupportChecks
     ];
 
     /// <summary>False for a cluster option that is stored but has no effect.</summary>
-    public static bool IsActedOn(PropertyDefinition option) => !s_options.Contains(option.Name, StringComparer.Ordinal)
+    public static bool IsSupported(PropertyDefinition option) =>
+        !s_options.Contains(option.Name, StringComparer.Ordinal)
         && !option.Meaning.StartsWith("Read for compatibility", StringComparison.Ordinal);
 
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
@@ -46,7 +47,7 @@ internal static class SupportChecks
             .Where(pair => names.Contains(pair.Name, StringComparer.Ordinal)))
         {
             var definition = catalog.First(known => known.Name == pair.Name);
-            var isDefault = pair.Value is null || pair.Value == ValueChecks.Normal(definition, definition.Default);
+            var isDefault = pair.Value is null || pair.Value == ValueChecks.Normalize(definition, definition.Default);
             Warn(!isDefault, pair.Origin, $"{what}{pair.Name}", diagnostics);
         }
     }

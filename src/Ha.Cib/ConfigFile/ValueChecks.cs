@@ -38,7 +38,7 @@ internal static class ValueChecks
 
     /// <summary>Returns the canonical form of a value, so that later code handles only one spelling: booleans become
     /// true or false, and durations use their largest exact unit.</summary>
-    public static string Normal(PropertyDefinition definition, string text) => definition.Kind switch
+    public static string Normalize(PropertyDefinition definition, string text) => definition.Kind switch
     {
         ValueKind.Boolean when HoconUnits.Boolean(text) is { } flag => flag ? "true" : "false",
         ValueKind.Duration when HoconUnits.TryDuration(text, null, out var duration).Length == 0 =>

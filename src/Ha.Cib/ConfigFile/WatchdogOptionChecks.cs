@@ -11,7 +11,7 @@ internal static class WatchdogOptionChecks
     /// a warning with the reason.</summary>
     public static bool Check(Configuration configuration, DiagnosticList diagnostics)
     {
-        if (WatchdogPromise.Asked(configuration) is null)
+        if (WatchdogPromise.ConfiguredTimeout(configuration) is null)
         {
             return false;
         }
@@ -27,7 +27,7 @@ internal static class WatchdogOptionChecks
         }
 
         var votes = configuration.Nodes.Where(node => node.Kind == NodeKind.Member).Select(node => node.Votes).ToList();
-        if (votes.Count > 0 && !WatchdogPromise.OutlivesOne(votes))
+        if (votes.Count > 0 && !WatchdogPromise.ToleratesOneFailure(votes))
         {
             diagnostics.Warning(
                 "HA2146", at, $"{option.Name} frees nothing of a lost node: with {votes.Count} nodes the loss of one takes the "

@@ -56,7 +56,7 @@ public sealed record Alert
 /// <summary>Encodes the newer alert fields as NAME=VALUE strings in <see cref="Alert.Events"/>. Older releases reject
 /// unknown fields in the log but preserve unknown strings in that list, so this keeps rolling upgrades
 /// working.</summary>
-internal static class AlertWords
+internal static class AlertFieldEncoding
 {
     // An older release uses the default events only if the list is empty, so they must be listed explicitly when
     // encoded fields are added.

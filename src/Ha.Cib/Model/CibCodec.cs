@@ -155,10 +155,10 @@ public static class CibCodec
                 continue;
             }
 
-            property.Get = alert => AlertWords.Join((Alert)alert);
+            property.Get = alert => AlertFieldEncoding.Join((Alert)alert);
             property.Set = (alert, words) =>
             {
-                var read = AlertWords.Split((ValueList<string>)words!);
+                var read = AlertFieldEncoding.Split((ValueList<string>)words!);
                 folded.ForEach(one => one.Set(alert, one.Get(read)));
             };
         }

@@ -34,18 +34,18 @@ public static class DampenedValues
     /// <summary>Returns the node's state with the due values applied and the waiting values removed.</summary>
     public static NodeState At(NodeState state, long now)
     {
-        if (!state.Attributes.Any(set => set.Values.Any(IsOne)))
+        if (!state.Attributes.Any(set => set.Values.Any(IsDelayed)))
         {
             return state;
         }
 
-        var due = state.Attributes.SelectMany(set => set.Values).Where(IsOne)
+        var due = state.Attributes.SelectMany(set => set.Values).Where(IsDelayed)
             .Select(pair => (Name: pair.Name[Prefix.Length..], Entry: Read(pair.Value)))
             .Where(one => one.Entry is { } entry && entry.Due <= now)
             .ToDictionary(one => one.Name, one => one.Entry!.Value.Value, StringComparer.Ordinal);
         var others = state.Attributes.Select(set => set with
         {
-            Values = set.Values.Where(pair => !IsOne(pair) && !due.ContainsKey(pair.Name)).ToValueList(),
+            Values = set.Values.Where(pair => !IsDelayed(pair) && !due.ContainsKey(pair.Name)).ToValueList(),
         });
         return state with
         {
@@ -58,7 +58,7 @@ public static class DampenedValues
         };
     }
 
-    private static bool IsOne(NameValue pair) => pair.Name.StartsWith(Prefix, StringComparison.Ordinal);
+    private static bool IsDelayed(NameValue pair) => pair.Name.StartsWith(Prefix, StringComparison.Ordinal);
 
     private static (long Due, string Value)? Read(string? entry)
     {

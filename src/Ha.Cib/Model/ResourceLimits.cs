@@ -15,12 +15,12 @@ public sealed record ResourceLimits(long? MemoryBytes, long? Tasks)
     /// limit-tasks. An invalid value means no limit.</summary>
     public static ResourceLimits Of(Configuration configuration, string resourceId)
     {
-        var meta = HandsOffChecks.MetaOf(configuration, resourceId);
+        var meta = MaintenanceRules.MetaOf(configuration, resourceId);
         return new ResourceLimits(
-            Said("limit-memory") is { } memory && HoconUnits.TrySize(memory, out var bytes).Length == 0 && bytes > 0
+            MetaValue("limit-memory") is { } memory && HoconUnits.TrySize(memory, out var bytes).Length == 0 && bytes > 0
                 ? bytes : null,
-            long.TryParse(Said("limit-tasks"), CultureInfo.InvariantCulture, out var tasks) && tasks > 0 ? tasks : null);
-        string? Said(string name) =>
-            meta.Select(sets => HandsOffChecks.Said(sets, name)).FirstOrDefault(value => value is not null);
+            long.TryParse(MetaValue("limit-tasks"), CultureInfo.InvariantCulture, out var tasks) && tasks > 0 ? tasks : null);
+        string? MetaValue(string name) =>
+            meta.Select(sets => MaintenanceRules.FirstValue(sets, name)).FirstOrDefault(value => value is not null);
     }
 }

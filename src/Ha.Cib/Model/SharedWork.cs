@@ -9,7 +9,7 @@ public sealed class SharedWork : IDisposable
 {
     /// <summary>The number of cache slots, a power of two. A replica that lags by more results than this recomputes
     /// them.</summary>
-    private const int Places = 4096;
+    private const int Slots = 4096;
 
     [ThreadStatic]
     private static SharedWork? t_current;
@@ -19,7 +19,7 @@ public sealed class SharedWork : IDisposable
     [ThreadStatic]
     private static SharedWork? t_free;
 
-    private readonly (object One, object? Other, object Result)[] _known = new (object, object?, object)[Places];
+    private readonly (object One, object? Other, object Result)[] _known = new (object, object?, object)[Slots];
 
     private SharedWork()
     {
@@ -55,7 +55,7 @@ public sealed class SharedWork : IDisposable
         }
 
         ref var place = ref current._known[
-            ((RuntimeHelpers.GetHashCode(one) * 31) ^ RuntimeHelpers.GetHashCode(other)) & (Places - 1)];
+            ((RuntimeHelpers.GetHashCode(one) * 31) ^ RuntimeHelpers.GetHashCode(other)) & (Slots - 1)];
         if (ReferenceEquals(place.One, one) && ReferenceEquals(place.Other, other) && place.Result is TResult known)
         {
             return known;

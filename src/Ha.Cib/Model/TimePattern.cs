@@ -12,13 +12,13 @@ public static class TimePattern
     public const string Known = "%Y %y %m %d %e %j %H %I %p %M %S %N (with a width: %06N) %s %z %Z %a %A %b %B %F %T %D %R %%";
 
     /// <summary>Returns the first unsupported specifier in a pattern, or null if the pattern is valid.</summary>
-    public static string? Wrong(string pattern) =>
-        TryShow(pattern, DateTimeOffset.UnixEpoch, out var wrong) is null ? wrong : null;
+    public static string? FirstInvalid(string pattern) =>
+        TryFormat(pattern, DateTimeOffset.UnixEpoch, out var wrong) is null ? wrong : null;
 
     /// <summary>Formats a time. Returns an empty string if the pattern is invalid.</summary>
-    public static string Show(string pattern, DateTimeOffset at) => TryShow(pattern, at, out _) ?? "";
+    public static string Format(string pattern, DateTimeOffset at) => TryFormat(pattern, at, out _) ?? "";
 
-    private static string? TryShow(string pattern, DateTimeOffset at, out string wrong)
+    private static string? TryFormat(string pattern, DateTimeOffset at, out string wrong)
     {
         var text = new StringBuilder();
         wrong = "";

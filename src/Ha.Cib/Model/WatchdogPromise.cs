@@ -22,7 +22,7 @@ public static class WatchdogPromise
 
     /// <summary>The minimum by which a promise must exceed the watchdog's timeout: the margin plus two heartbeat
     /// intervals.</summary>
-    public static readonly TimeSpan LeastBeyond = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan MinHeadroom = TimeSpan.FromSeconds(3);
 
     /// <summary>Returns a node's promise, or null if it has none.</summary>
     public static TimeSpan? Of(NodeState? state)
@@ -50,7 +50,7 @@ public static class WatchdogPromise
     /// <summary>Returns the value of fencing-watchdog-timeout.</summary>
     /// <returns>Null for the default, 0, which disables watchdog fencing. A negative value means twice each watchdog's
     /// own timeout.</returns>
-    public static TimeSpan? Asked(Configuration configuration)
+    public static TimeSpan? ConfiguredTimeout(Configuration configuration)
     {
         var text = (configuration.Property(Option) ?? configuration.Property(OldOption) ?? "0").Trim();
         return text.StartsWith('-') ? TimeSpan.FromSeconds(-1)
@@ -58,11 +58,12 @@ public static class WatchdogPromise
     }
 
     /// <summary>Returns true if watchdog fencing is enabled and usable with this configuration.</summary>
-    public static bool Counts(Configuration configuration)
+    public static bool IsUsable(Configuration configuration)
     {
         var votes = configuration.Nodes.Where(node => node.Kind == NodeKind.Member).Select(node => node.Votes).ToList();
-        return Asked(configuration) is not null && configuration.IsFencingEnabled && WhyNot(configuration) is null
-            && (votes.Count == 0 || OutlivesOne(votes));
+        return ConfiguredTimeout(configuration) is not null && configuration.IsFencingEnabled && WhyNot(
+            configuration) is null
+            && (votes.Count == 0 || ToleratesOneFailure(votes));
     }
 
     /// <summary>Returns the promise that a node with a watchdog should make, or null for none.</summary>
@@ -72,16 +73,16 @@ public static class WatchdogPromise
     public static TimeSpan? Wanted(Cib cib, TimeSpan watchdog, out string why)
     {
         why = "";
-        if (Asked(cib.Configuration) is not { } asked || !cib.Configuration.IsFencingEnabled)
+        if (ConfiguredTimeout(cib.Configuration) is not { } asked || !cib.Configuration.IsFencingEnabled)
         {
             return null;
         }
 
         var time = asked < TimeSpan.Zero ? watchdog * 2 : asked;
         why = WhyNot(cib.Configuration)
-            ?? (!OutlivesOne(VotesOf(cib)) ? "a node that lost one other would restart itself: it takes three nodes" : null)
-            ?? (time < watchdog + LeastBeyond
-                ? $"{Option} is {HoconUnits.Show(time)}, and this host's watchdog needs {HoconUnits.Show(watchdog + LeastBeyond)}" : "");
+            ?? (!ToleratesOneFailure(VotesOf(cib)) ? "a node that lost one other would restart itself: it takes three nodes" : null)
+            ?? (time < watchdog + MinHeadroom
+                ? $"{Option} is {HoconUnits.Show(time)}, and this host's watchdog needs {HoconUnits.Show(watchdog + MinHeadroom)}" : "");
         return why.Length == 0 ? time : null;
     }
 
@@ -93,7 +94,7 @@ public static class WatchdogPromise
 
     /// <summary>Returns true if a majority remains after the loss of any one voter. Otherwise a single failure would
     /// make all nodes reset.</summary>
-    public static bool OutlivesOne(IReadOnlyCollection<int> votes) =>
+    public static bool ToleratesOneFailure(IReadOnlyCollection<int> votes) =>
         votes.Count > 0 && votes.Sum() - votes.Max() > votes.Sum() / 2;
 
     private static List<int> VotesOf(Cib cib) => cib.Configuration.Nodes.Any(node => node.Kind == NodeKind.Member)

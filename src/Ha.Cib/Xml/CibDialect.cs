@@ -15,7 +15,7 @@ public enum CibDialect
 
 /// <summary>The Pacemaker version that is reported to resource agents. The version, the feature set and the output
 /// formats must all match one release, because agents check one and rely on the others.</summary>
-public static class PacemakerLikeness
+public static class EmulatedPacemaker
 {
     /// <summary>The version that the emulated Pacemaker tools report.</summary>
     public const string Version = "2.1.5";

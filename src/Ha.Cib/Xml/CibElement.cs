@@ -60,7 +60,7 @@ internal sealed class CibElement(string name, Origin origin)
     public IEnumerable<CibElement> All(string name) => Children.Where(child => child.Name == name);
 
     /// <summary>Returns all attributes except the given ones.</summary>
-    public ValueMap<string> AttributesBut(params ReadOnlySpan<string> names)
+    public ValueMap<string> AttributesExcept(params ReadOnlySpan<string> names)
     {
         var others = new List<KeyValuePair<string, string>>();
         foreach (var attribute in Attributes)

@@ -65,7 +65,7 @@ internal sealed class CibOutput : IDisposable
     });
 
     /// <summary>Writes an attribute, unless the value is empty.</summary>
-    public CibOutput Filled(string name, string value) => Text(name, value.Length == 0 ? null : value);
+    public CibOutput NonEmpty(string name, string value) => Text(name, value.Length == 0 ? null : value);
 
     /// <summary>Writes a boolean attribute, unless the value is null.</summary>
     public CibOutput Flag(string name, bool? value) =>

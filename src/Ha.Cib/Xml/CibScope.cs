@@ -28,7 +28,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
             }
             else if (!_byId.TryAdd(id, element))
             {
-                Repeated(element, _byId[id]);
+                ReportDuplicateId(element, _byId[id]);
             }
         }
 
@@ -122,7 +122,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
 
     /// <summary>Reads a boolean attribute. Returns null if it is missing or invalid, with a warning if
     /// invalid.</summary>
-    public bool? Truth(CibElement element, string attribute)
+    public bool? Boolean(CibElement element, string attribute)
     {
         var text = element[attribute];
         var value = text is null ? null : BooleanText.Parse(text);
@@ -194,7 +194,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
     private static Position PlaceOf(CibElement element) =>
         new(element.Origin.File, element.Origin.Line, element.Origin.Column);
 
-    private void Repeated(CibElement element, CibElement first)
+    private void ReportDuplicateId(CibElement element, CibElement first)
     {
         var related = new RelatedPlace(PlaceOf(first), "first used here");
         var isResource = ResourceXml.IsResource(element.Name) && ResourceXml.IsResource(first.Name);

@@ -13,7 +13,7 @@ internal static class CibSizeChecks
     private const int MaxMembers = 1_000;
 
     // The limit for nodes times resources, since each resource may need a probe on each node.
-    private const long MaxPlaces = 250_000;
+    private const long MaxResourceNodePairs = 250_000;
 
     // The limit for member pairs between consecutive resource sets, where each member is related to each member of the
     // next set.
@@ -24,14 +24,14 @@ internal static class CibSizeChecks
 
     /// <summary>Checks all size limits.</summary>
     /// <returns>False, after adding an error, if a limit is exceeded.</returns>
-    public static bool AreWithin(
+    public static bool AreWithinLimits(
         Configuration configuration, List<Resource> resources, DiagnosticList diagnostics) =>
         AreResourcesWithin(configuration, resources, diagnostics)
         && AreConstraintsWithin(configuration, resources.Count, diagnostics);
 
     /// <summary>Reports that the configuration has too many elements. The parser calls this at the first excess
     /// element, without reading the rest.</summary>
-    public static void RefuseMore(CibElement element, DiagnosticList diagnostics) => Refuse(
+    public static void ReportTooManyElements(CibElement element, DiagnosticList diagnostics) => Refuse(
         diagnostics, element.Origin, element.ToString()!,
         $"with it there are more than {MaxElements} elements in the configuration",
         "plan the halves of it by themselves");
@@ -43,10 +43,10 @@ internal static class CibSizeChecks
         foreach (var resource in resources)
         {
             places += configuration.Nodes.Count;
-            if (places > MaxPlaces)
+            if (places > MaxResourceNodePairs)
             {
                 return Refuse(diagnostics, resource.Origin, Named(resource),
-                    $"with it there are more than {MaxPlaces} places (resources times nodes) to look at",
+                    $"with it there are more than {MaxResourceNodePairs} places (resources times nodes) to look at",
                     "plan the halves of it by themselves");
             }
 

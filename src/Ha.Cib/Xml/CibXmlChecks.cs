@@ -22,7 +22,7 @@ internal static class CibXmlChecks
         ConstraintSection.Known.Check(configuration.Constraints, known, diagnostics);
         CheckLevels(configuration, known, diagnostics);
         OrderLoopChecks.Check(configuration, diagnostics);
-        return CibSizeChecks.AreWithin(configuration, resources, diagnostics);
+        return CibSizeChecks.AreWithinLimits(configuration, resources, diagnostics);
     }
 
     private static void CheckTemplates(

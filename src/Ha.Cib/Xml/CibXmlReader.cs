@@ -44,7 +44,7 @@ public static class CibXmlReader
             stream.Position = start;
         }
 
-        return ReadAsAny(stream, file, diagnostics);
+        return ReadWithGeneralParser(stream, file, diagnostics);
     }
 
     // Converts UTF-16 with a byte order mark, as saved by Windows, to UTF-8. The XML declaration is blanked out because
@@ -63,13 +63,13 @@ public static class CibXmlReader
 
         var bytes = new byte[stream.Length - start];
         stream.ReadExactly(bytes);
-        var text = MarkedText.Of(bytes);
+        var text = BomText.Of(bytes);
         var end = text.StartsWith("<?xml", StringComparison.Ordinal) ? text.IndexOf("?>", StringComparison.Ordinal) + 2 : 0;
         return new MemoryStream(System.Text.Encoding.UTF8.GetBytes(new string(' ', end) + text[end..]));
     }
 
     /// <summary>Reads the CIB with the general XML parser only. The fast parser must give the same result.</summary>
-    internal static Cib? ReadAsAny(Stream stream, string file, DiagnosticList diagnostics)
+    internal static Cib? ReadWithGeneralParser(Stream stream, string file, DiagnosticList diagnostics)
     {
         try
         {
@@ -157,7 +157,7 @@ public static class CibXmlReader
                     var left = CibSizeChecks.MaxElements;
                     if (source.Complete(section, ref left) is { } tooMuch)
                     {
-                        CibSizeChecks.RefuseMore(tooMuch, scope.Diagnostics);
+                        CibSizeChecks.ReportTooManyElements(tooMuch, scope.Diagnostics);
                         return null;
                     }
 
@@ -212,7 +212,7 @@ public static class CibXmlReader
     // The cluster-wide status (quorum and DC) is stored in attributes of the root element.
     private static Status StatusOf(CibScope scope, CibElement root) => new()
     {
-        HasQuorum = scope.Truth(root, "have-quorum"),
+        HasQuorum = scope.Boolean(root, "have-quorum"),
         CoordinatorId = root["dc-uuid"] is { Length: > 0 } coordinator ? coordinator : null,
     };
 

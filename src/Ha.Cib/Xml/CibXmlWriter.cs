@@ -45,7 +45,7 @@ public static class CibXmlWriter
         }
 
         attributes = isOld
-            ? attributes.SetItem("crm_feature_set", PacemakerLikeness.FeatureSet).SetItem("validate-with", Schema21)
+            ? attributes.SetItem("crm_feature_set", EmulatedPacemaker.FeatureSet).SetItem("validate-with", Schema21)
             : attributes;
         attributes = cib.Status.HasQuorum is { } hasQuorum && !attributes.ContainsKey("have-quorum")
             ? attributes.SetItem("have-quorum", hasQuorum ? "1" : "0")

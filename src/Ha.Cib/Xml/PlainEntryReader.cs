@@ -68,7 +68,7 @@ internal sealed class PlainEntryReader(AsciiPool texts)
     }
 
     /// <summary>The bytes that every entry starts with.</summary>
-    public static ReadOnlySpan<byte> Beginning => "<lrm_rsc_op "u8;
+    public static ReadOnlySpan<byte> Prefix => "<lrm_rsc_op "u8;
 
     /// <summary>Parses the entry at the start of <paramref name="text"/>.</summary>
     /// <param name="text">The input, which may be incomplete or contain unsupported syntax.</param>
@@ -161,7 +161,7 @@ internal sealed class PlainEntryReader(AsciiPool texts)
     private int FindAttributes(ReadOnlySpan<byte> text)
     {
         _found = 0;
-        var at = Beginning.Length - 1;
+        var at = Prefix.Length - 1;
         var before = s_names.Length;
         while (at + 1 < text.Length && text[at] == ' ')
         {

@@ -14,7 +14,7 @@ internal sealed class PlainHistoryReader(AsciiPool texts, PlainEntryReader entry
     private static ReadOnlySpan<byte> End => "</lrm_resource>"u8;
 
     /// <summary>The bytes that every resource history starts with.</summary>
-    public static ReadOnlySpan<byte> Beginning => "<lrm_resource "u8;
+    public static ReadOnlySpan<byte> Prefix => "<lrm_resource "u8;
 
     /// <summary>The position just after the most recently parsed history.</summary>
     public PlainPlace Place { get; private set; }
@@ -53,7 +53,7 @@ internal sealed class PlainHistoryReader(AsciiPool texts, PlainEntryReader entry
                 };
             }
 
-            if (!rest.StartsWith(PlainEntryReader.Beginning)
+            if (!rest.StartsWith(PlainEntryReader.Prefix)
                 || entryReader.TryRead(rest, new Origin(file, place.Line, place.Column), out length) is not { } entry)
             {
                 return null;
@@ -67,7 +67,7 @@ internal sealed class PlainHistoryReader(AsciiPool texts, PlainEntryReader entry
     // Parses the start tag. Accepts only the four usual attributes, each at most once.
     private bool TryStart(ReadOnlySpan<byte> text, out string id, out AgentName agent, out int length)
     {
-        length = Beginning.Length - 1;
+        length = Prefix.Length - 1;
         string? name = null, kind = null, provider = null, type = null;
         while (true)
         {

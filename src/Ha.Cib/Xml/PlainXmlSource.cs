@@ -25,7 +25,7 @@ internal sealed class PlainXmlSource : CibXmlSource
 
     private readonly Stream _stream;
     private readonly string _file;
-    private readonly AsciiPool _names = new(CibNames.All);
+    private readonly AsciiPool _names = new(CibXmlNames.All);
     private readonly AsciiPool _values;
     private readonly PlainEntryReader _entries;
     private readonly PlainHistoryReader _histories;
@@ -124,7 +124,7 @@ internal sealed class PlainXmlSource : CibXmlSource
     private CibElement? HistoryAt(Origin origin)
     {
         var text = _buffer.AsSpan(0, _end);
-        if (_open.Count == HistoryDepth && text[_at..].StartsWith(PlainHistoryReader.Beginning) && IsInHistories()
+        if (_open.Count == HistoryDepth && text[_at..].StartsWith(PlainHistoryReader.Prefix) && IsInHistories()
             && _histories.TryRead(text, _file, new PlainPlace(_at, _line, _lineStart)) is { } history)
         {
             _elements += _histories.Count;
@@ -132,7 +132,7 @@ internal sealed class PlainXmlSource : CibXmlSource
             return Whole(new CibElement("lrm_resource", history.Origin) { History = history });
         }
 
-        if (_open.Count == HistoryDepth + 1 && text[_at..].StartsWith(PlainEntryReader.Beginning) && IsInHistories()
+        if (_open.Count == HistoryDepth + 1 && text[_at..].StartsWith(PlainEntryReader.Prefix) && IsInHistories()
             && _entries.TryRead(text[_at..], origin, out var length) is { } entry)
         {
             _at += length;

@@ -59,7 +59,7 @@ internal static class ResourceXml
             Id = scope.Required(element, "id"),
             Agent = AgentOf(scope, element, isNeeded: template is null),
             TemplateId = template,
-            Attributes = element.AttributesBut("id", "class", "provider", "type", "template"),
+            Attributes = element.AttributesExcept("id", "class", "provider", "type", "template"),
             Meta = AttributeSetXml.Read(scope, element, "meta_attributes"),
             Parameters = AttributeSetXml.Read(scope, element, "instance_attributes"),
             Utilization = AttributeSetXml.Read(scope, element, "utilization"),
@@ -75,7 +75,7 @@ internal static class ResourceXml
         {
             Id = scope.Required(element, "id"),
             Agent = AgentOf(scope, element, isNeeded: true),
-            Attributes = element.AttributesBut("id", "class", "provider", "type"),
+            Attributes = element.AttributesExcept("id", "class", "provider", "type"),
             Meta = AttributeSetXml.Read(scope, element, "meta_attributes"),
             Parameters = AttributeSetXml.Read(scope, element, "instance_attributes"),
             Utilization = AttributeSetXml.Read(scope, element, "utilization"),
@@ -108,7 +108,7 @@ internal static class ResourceXml
         {
             Id = scope.Required(element, "id"),
             Members = members,
-            Attributes = element.AttributesBut("id"),
+            Attributes = element.AttributesExcept("id"),
             Meta = AttributeSetXml.Read(scope, element, "meta_attributes"),
             Parameters = AttributeSetXml.Read(scope, element, "instance_attributes"),
             Utilization = AttributeSetXml.Read(scope, element, "utilization"),
@@ -136,7 +136,7 @@ internal static class ResourceXml
             Id = scope.Required(element, "id"),
             Child = child.Name == "group" ? GroupOf(scope, child) : PrimitiveOf(scope, child),
             IsLegacyPromotable = element.Name == "master",
-            Attributes = element.AttributesBut("id"),
+            Attributes = element.AttributesExcept("id"),
             Meta = AttributeSetXml.Read(scope, element, "meta_attributes"),
             Parameters = AttributeSetXml.Read(scope, element, "instance_attributes"),
             Utilization = AttributeSetXml.Read(scope, element, "utilization"),
@@ -161,12 +161,12 @@ internal static class ResourceXml
         {
             Id = scope.Required(element, "id"),
             Technology = container.Name,
-            Container = container.AttributesBut(),
-            Network = network?.AttributesBut(),
+            Container = container.AttributesExcept(),
+            Network = network?.AttributesExcept(),
             Ports = MappingsOf(scope, network, "port-mapping"),
             Storage = MappingsOf(scope, storage, "storage-mapping"),
             Child = element.Child("primitive") is { } child ? PrimitiveOf(scope, child) : null,
-            Attributes = element.AttributesBut("id"),
+            Attributes = element.AttributesExcept("id"),
             Meta = AttributeSetXml.Read(scope, element, "meta_attributes"),
             Parameters = AttributeSetXml.Read(scope, element, "instance_attributes"),
             Origin = element.Origin,
@@ -181,7 +181,7 @@ internal static class ResourceXml
         }
 
         scope.ExpectChildren(element, name);
-        return element.All(name).Select(mapping => mapping.AttributesBut()).ToValueList();
+        return element.All(name).Select(mapping => mapping.AttributesExcept()).ToValueList();
     }
 
     private static ValueList<OperationDefinition> OperationsOf(CibScope scope, CibElement resource)
@@ -215,7 +215,7 @@ internal static class ResourceXml
             Id = element.Id,
             Name = scope.Required(element, "name"),
             Interval = scope.Interval(element, "interval"),
-            Attributes = element.AttributesBut("id", "name", "interval"),
+            Attributes = element.AttributesExcept("id", "name", "interval"),
             Meta = AttributeSetXml.Read(scope, element, "meta_attributes"),
             Parameters = AttributeSetXml.Read(scope, element, "instance_attributes"),
             Origin = element.Origin,

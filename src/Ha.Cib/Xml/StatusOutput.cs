@@ -13,7 +13,7 @@ internal static class StatusOutput
     {
         output.Open("node_state")
             .Text("id", node.Id)
-            .Filled("uname", node.Name)
+            .NonEmpty("uname", node.Name)
             .Text("in_ccm", SinceText(output, node.IsMember, node.MemberSince, "true", "false"))
             .Text("crmd", SinceText(output, node.IsProcessUp, node.ProcessSince, "online", "offline"))
             .Text("join", node.Join)
@@ -68,9 +68,9 @@ internal static class StatusOutput
     {
         output.Open("lrm_resource")
             .Text("id", history.ResourceId)
-            .Filled("class", history.Agent.Class)
+            .NonEmpty("class", history.Agent.Class)
             .Text("provider", history.Agent.Provider)
-            .Filled("type", history.Agent.Type)
+            .NonEmpty("type", history.Agent.Type)
             .Text("container", history.Container)
             .Positive("shutdown-lock", history.ShutdownLock);
         foreach (var entry in history.Entries)
@@ -85,13 +85,13 @@ internal static class StatusOutput
     {
         output.Open("lrm_rsc_op")
             .Text("id", entry.Id)
-            .Filled("operation_key", entry.OperationKey)
+            .NonEmpty("operation_key", entry.OperationKey)
             .Text("operation", entry.Operation)
-            .Filled("crm_feature_set", FeatureSetOf(output, entry))
-            .Filled("transition-key", entry.TransitionKey)
-            .Filled("transition-magic", entry.TransitionMagic)
-            .Filled("exit-reason", entry.ExitReason)
-            .Filled("on_node", entry.OnNode)
+            .NonEmpty("crm_feature_set", FeatureSetOf(output, entry))
+            .NonEmpty("transition-key", entry.TransitionKey)
+            .NonEmpty("transition-magic", entry.TransitionMagic)
+            .NonEmpty("exit-reason", entry.ExitReason)
+            .NonEmpty("on_node", entry.OnNode)
             .Number("call-id", entry.CallId)
             .Text("rc-code", entry.ExitCode == NoExitCode
                 ? null
@@ -117,6 +117,6 @@ internal static class StatusOutput
     // Pacemaker 2.1 exits if it finds a feature set newer than its own.
     private static string FeatureSetOf(CibOutput output, HistoryEntry entry) =>
         output.Dialect == CibDialect.Pacemaker21 && entry.FeatureSet.Length > 0
-            ? PacemakerLikeness.FeatureSet
+            ? EmulatedPacemaker.FeatureSet
             : entry.FeatureSet;
 }

@@ -30,13 +30,13 @@ internal static class StatusXml
             ProcessSince = processSince,
             Join = element["join"],
             Expected = element["expected"],
-            IsRemote = scope.Truth(element, "remote_node") ?? false,
+            IsRemote = scope.Boolean(element, "remote_node") ?? false,
             IsRemoteFenced = IsSet(element["node_fenced"]),
             IsInMaintenance = IsSet(element["node_in_maintenance"]),
             Attributes = AttributeSetXml.Read(scope, transient, "instance_attributes"),
             Utilization = AttributeSetXml.Read(scope, transient, "utilization"),
             History = HistoryOf(scope, element),
-            ImportedAttributes = element.AttributesBut("id", "uname", "in_ccm", "crmd", "join", "expected",
+            ImportedAttributes = element.AttributesExcept("id", "uname", "in_ccm", "crmd", "join", "expected",
                 "remote_node", "node_fenced", "node_in_maintenance", "crm-debug-origin"),
             Origin = element.Origin,
         };
@@ -49,10 +49,10 @@ internal static class StatusXml
         return section.All("ticket_state").Select(element => new Ticket
         {
             Id = scope.Required(element, "id"),
-            IsGranted = scope.Truth(element, "granted") ?? false,
-            IsStandby = scope.Truth(element, "standby") ?? false,
+            IsGranted = scope.Boolean(element, "granted") ?? false,
+            IsStandby = scope.Boolean(element, "standby") ?? false,
             LastGranted = scope.Number(element, "last-granted"),
-            Attributes = element.AttributesBut("id"),
+            Attributes = element.AttributesExcept("id"),
         }).ToValueList();
     }
 

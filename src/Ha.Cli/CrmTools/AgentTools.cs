@@ -17,7 +17,7 @@ internal static class AgentTools
 
     /// <summary>The maximum number of attempts at a configuration change that conflicts with a concurrent
     /// change.</summary>
-    public const int MostTries = 5;
+    public const int MaxAttempts = 5;
 
     private static readonly Dictionary<string, Tool> s_tools = new(StringComparer.Ordinal)
     {
@@ -29,9 +29,9 @@ internal static class AgentTools
         ["crm_node"] = new Tool(ClusterTools.NodeOptions, ClusterTools.Node),
         ["crm_resource"] = new Tool(ClusterTools.ResourceOptions, ClusterTools.Resource),
         ["crm_mon"] = new Tool(ClusterTools.MonitorOptions, ClusterTools.Monitor),
-        ["crm_simulate"] = new Tool(SituationTools.SimulateOptions, SituationTools.Simulate),
+        ["crm_simulate"] = new Tool(ActivityTools.SimulateOptions, ActivityTools.Simulate),
         ["crm_ticket"] = new Tool(TicketTools.Options, TicketTools.Decide),
-        ["crmadmin"] = new Tool(SituationTools.AdminOptions, SituationTools.Admin),
+        ["crmadmin"] = new Tool(ActivityTools.AdminOptions, ActivityTools.Admin),
         ["cibadmin"] = new Tool(CibAdmin.Options, CibAdmin.Decide),
         ["stonith_admin"] = new Tool(FencingTools.Options, FencingTools.Decide),
         ["crm_diff"] = new Tool(CibPatch.Options, CibPatch.Diff),
@@ -42,7 +42,7 @@ internal static class AgentTools
     public static IReadOnlyCollection<string> Names => s_tools.Keys;
 
     /// <summary>Returns a tool's options and the function that implements it.</summary>
-    public static (IReadOnlyList<ToolOption> Options, Func<ToolOptions, ToolScene, ToolStep> Decide) Find(
+    public static (IReadOnlyList<ToolOption> Options, Func<ToolOptions, ToolContext, ToolStep> Decide) Find(
         string name) => (s_tools[name].Options, s_tools[name].Decide);
 
     /// <summary>Returns the tool name under which this process was invoked; null if it is not the name of a
@@ -76,8 +76,8 @@ internal static class AgentTools
         if (file is not null || name is "pacemakerd" or "crm_diff")
         {
             // No daemon is needed: the CIB comes from a file, or the tool does not use cluster state.
-            var scene = file ?? new ToolScene(Cib.Empty, "", HasQuorum: false, null);
-            var step = tool.Decide(options, scene with { Given = given, Now = Now() });
+            var context = file ?? new ToolContext(Cib.Empty, "", HasQuorum: false, null);
+            var step = tool.Decide(options, context with { InputTexts = given, Now = Now() });
             return await End(name, ToolFiles.Write(step), output, error);
         }
 
@@ -99,18 +99,18 @@ internal static class AgentTools
                 return trouble.Code;
             }
 
-            var scene = new ToolScene(
+            var context = new ToolContext(
                 cib, state.Node, state.Active || state.Quorate,
                 Environment.GetEnvironmentVariable("OCF_RESOURCE_INSTANCE"))
             {
                 Agents = agents,
                 Now = Now(),
-                Given = given,
+                InputTexts = given,
             };
-            var step = s_tools[name].Decide(options, scene);
+            var step = s_tools[name].Decide(options, context);
             if (step is ToolStep.Fencing fencing)
             {
-                step = await ToolFencing.Carry(client, fencing, FencingTools.Seconds(options["timeout"]));
+                step = await ToolFencing.RequestAndWait(client, fencing, FencingTools.Seconds(options["timeout"]));
             }
 
             if (step is ToolStep.Dampen dampen)
@@ -128,7 +128,7 @@ internal static class AgentTools
 
             var sent = await client.Post(
                 "v1/change", CibCodec.Encode(wanted), ReplyJson.Default.ChangeReply, default);
-            if (sent.Value is { Outcome: "fail" } moved && IsOvertaken(wanted, moved.Revision) && tries < MostTries)
+            if (sent.Value is { Outcome: "fail" } moved && IsRevisionConflict(wanted, moved.Revision) && tries < MaxAttempts)
             {
                 continue;
             }
@@ -136,7 +136,7 @@ internal static class AgentTools
             step = (sent.Value, sent.Error) switch
             {
                 (null, var refused) => new ToolStep.Fail(refused!.Code, refused.Text),
-                ({ Outcome: "ok" }, _) => new ToolStep.Say(""),
+                ({ Outcome: "ok" }, _) => new ToolStep.Print(""),
                 ({ Outcome: "fail" } failed, _) => new ToolStep.Fail(ExitCode.Failed, failed.Text),
                 (var unknown, _) => new ToolStep.Fail(ExitCode.TimedOut, unknown.Text),
             };
@@ -146,7 +146,7 @@ internal static class AgentTools
 
     /// <summary>True if another configuration change was committed first, so that this change must be recomputed and
     /// retried.</summary>
-    public static bool IsOvertaken(CibChange wanted, long revision) =>
+    public static bool IsRevisionConflict(CibChange wanted, long revision) =>
         wanted is CibChange.SetConfiguration { ExpectedRevision: { } seen } && seen != revision;
 
     private static long Now() => TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
@@ -158,7 +158,7 @@ internal static class AgentTools
             case ToolStep.Fail fail:
                 await error.WriteLineAsync($"{name}: {fail.Text}");
                 return fail.ExitCode;
-            case ToolStep.Say { Text.Length: > 0 } say:
+            case ToolStep.Print { Text.Length: > 0 } say:
                 await output.WriteLineAsync(say.Text);
                 return say.Code;
             default:
@@ -166,5 +166,5 @@ internal static class AgentTools
         }
     }
 
-    private sealed record Tool(IReadOnlyList<ToolOption> Options, Func<ToolOptions, ToolScene, ToolStep> Decide);
+    private sealed record Tool(IReadOnlyList<ToolOption> Options, Func<ToolOptions, ToolContext, ToolStep> Decide);
 }

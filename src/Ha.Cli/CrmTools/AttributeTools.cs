@@ -35,25 +35,25 @@ internal static class AttributeTools
     ];
 
     /// <summary>Implements crm_attribute.</summary>
-    public static ToolStep Attribute(ToolOptions options, ToolScene scene)
+    public static ToolStep Attribute(ToolOptions options, ToolContext context)
     {
         var node = options["node"] ?? options["node-uname"] ?? options["uname"];
         var type = options["type"];
         if (options.Has("utilization"))
         {
-            return Capacity(options, scene, node ?? scene.Node);
+            return Capacity(options, context, node ?? context.Node);
         }
 
         if (type is "crm_config" or "rsc_defaults" or "op_defaults" or "tickets"
             || (type is null && node is null && !options.Has("lifetime") && !options.Has("promotion")))
         {
             return type is null or "crm_config"
-                ? ClusterOption(options, scene)
+                ? ClusterOption(options, context)
                 : new ToolStep.Fail(ExitCode.Unknown, $"--type {type} is not known here");
         }
 
         var isPromotion = options.Has("promotion");
-        var name = isPromotion ? PromotionName(options["promotion"], scene) : options["name"] ?? options["attr-name"];
+        var name = isPromotion ? PromotionName(options["promotion"], context) : options["name"] ?? options["attr-name"];
         if (string.IsNullOrEmpty(name))
         {
             return new ToolStep.Fail(ExitCode.Usage, isPromotion
@@ -62,11 +62,11 @@ internal static class AttributeTools
         }
 
         var lifetime = options["lifetime"] ?? (isPromotion || type is "status" ? "reboot" : "forever");
-        return OnNode(options, scene, node ?? scene.Node, name, lifetime is "forever", IsQuiet(options));
+        return OnNode(options, context, node ?? context.Node, name, lifetime is "forever", IsQuiet(options));
     }
 
     // Handles --utilization. A capacity that an agent has set takes precedence over the one in the configuration file.
-    private static ToolStep Capacity(ToolOptions options, ToolScene scene, string node)
+    private static ToolStep Capacity(ToolOptions options, ToolContext context, string node)
     {
         if ((options["name"] ?? options["attr-name"]) is not { Length: > 0 } name)
         {
@@ -75,52 +75,52 @@ internal static class AttributeTools
 
         var isChange = IsChange(options);
         var kept = CibChange.CapacityPrefix + name;
-        var value = Value(scene.Cib, node, kept)
-            ?? scene.Cib.Configuration.Nodes.FirstOrDefault(known => known.Name == node)?.Utilization.Winner(name)
+        var value = Value(context.Cib, node, kept)
+            ?? context.Cib.Configuration.Nodes.FirstOrDefault(known => known.Name == node)?.Utilization.Winner(name)
             ?? options["default"];
         return (isChange, value) switch
         {
             // A member that is not in the configuration yet gets a transient value, which lasts until it leaves.
             (true, _) => OnNode(
-                options, scene, node, kept,
-                options["lifetime"] is not "reboot" && scene.Cib.Configuration.Nodes.Any(known => known.Name == node),
+                options, context, node, kept,
+                options["lifetime"] is not "reboot" && context.Cib.Configuration.Nodes.Any(known => known.Name == node),
                 isQuiet: true),
             (false, null) => new ToolStep.Fail(ExitCode.NoSuchObject, $"{node} has no capacity {name}"),
-            _ => new ToolStep.Say(IsQuiet(options) ? value! : $"scope=nodes  name={name} value={value}"),
+            _ => new ToolStep.Print(IsQuiet(options) ? value! : $"scope=nodes  name={name} value={value}"),
         };
     }
 
     /// <summary>Implements crm_master, which manages the promotion score of the calling agent's resource. The default
     /// lifetime is "forever", unlike that of crm_attribute --promotion.</summary>
-    public static ToolStep Promotion(ToolOptions options, ToolScene scene)
+    public static ToolStep Promotion(ToolOptions options, ToolContext context)
     {
-        var name = PromotionName(options["resource"] ?? options["resource-id"], scene);
+        var name = PromotionName(options["resource"] ?? options["resource-id"], context);
         return name.Length == 0
             ? new ToolStep.Fail(ExitCode.Usage, "no resource is named, neither by -r nor by OCF_RESOURCE_INSTANCE")
             : OnNode(
-                options, scene, options["node"] ?? options["uname"] ?? options["node-uname"] ?? scene.Node, name,
+                options, context, options["node"] ?? options["uname"] ?? options["node-uname"] ?? context.Node, name,
                 options["lifetime"] is not "reboot", IsQuiet(options));
     }
 
     /// <summary>Implements crm_standby.</summary>
-    public static ToolStep Standby(ToolOptions options, ToolScene scene)
+    public static ToolStep Standby(ToolOptions options, ToolContext context)
     {
-        var node = options["node"] ?? options["uname"] ?? options["node-uname"] ?? scene.Node;
+        var node = options["node"] ?? options["uname"] ?? options["node-uname"] ?? context.Node;
         if (options.Has("query") || options.Has("get-value") || !IsChange(options))
         {
-            var value = Value(scene.Cib, node, "standby") ?? "off";
-            return new ToolStep.Say(IsQuiet(options) ? value : $"scope=nodes  name=standby value={value}");
+            var value = Value(context.Cib, node, "standby") ?? "off";
+            return new ToolStep.Print(IsQuiet(options) ? value : $"scope=nodes  name=standby value={value}");
         }
 
-        return OnNode(options, scene, node, "standby", options["lifetime"] is not "reboot", isQuiet: true);
+        return OnNode(options, context, node, "standby", options["lifetime"] is not "reboot", isQuiet: true);
     }
 
     /// <summary>Implements crm_failcount. A query returns the sum over all operations of the resource, and a delete
     /// runs a resource cleanup.</summary>
-    public static ToolStep FailCount(ToolOptions options, ToolScene scene)
+    public static ToolStep FailCount(ToolOptions options, ToolContext context)
     {
-        var resource = options["resource"] ?? options["resource-id"] ?? scene.Resource;
-        var node = options["node"] ?? options["uname"] ?? options["node-uname"] ?? scene.Node;
+        var resource = options["resource"] ?? options["resource-id"] ?? context.Resource;
+        var node = options["node"] ?? options["uname"] ?? options["node-uname"] ?? context.Node;
         if (string.IsNullOrEmpty(resource))
         {
             return new ToolStep.Fail(ExitCode.Usage, "--resource is missing");
@@ -132,7 +132,7 @@ internal static class AttributeTools
         }
 
         var prefix = $"fail-count-{resource}#";
-        var counts = (scene.Cib.Status.Find(node)?.Attributes ?? [])
+        var counts = (context.Cib.Status.Find(node)?.Attributes ?? [])
             .SelectMany(set => set.Values)
             .Where(pair => pair.Name.StartsWith(prefix, StringComparison.Ordinal) || pair.Name == prefix[..^1])
             .Select(pair => pair.Value ?? "0")
@@ -140,18 +140,18 @@ internal static class AttributeTools
         var count = counts.Contains("INFINITY", StringComparer.Ordinal)
             ? "INFINITY"
             : counts.Sum(text => long.TryParse(text, out var one) ? one : 0).ToString(CultureInfo.InvariantCulture);
-        return new ToolStep.Say(IsQuiet(options)
+        return new ToolStep.Print(IsQuiet(options)
             ? count
             : $"scope=status  name=fail-count-{resource} value={count}");
     }
 
     /// <summary>Implements attrd_updater. Private attributes are stored like other transient attributes: visible on all
     /// nodes at once, and removed when the node leaves.</summary>
-    public static ToolStep Updater(ToolOptions options, ToolScene scene)
+    public static ToolStep Updater(ToolOptions options, ToolContext context)
     {
         if (options.Has("refresh"))
         {
-            return new ToolStep.Say("");
+            return new ToolStep.Print("");
         }
 
         if (options["name"] is not { Length: > 0 } name)
@@ -159,19 +159,19 @@ internal static class AttributeTools
             return new ToolStep.Fail(ExitCode.Usage, "--name is missing");
         }
 
-        var node = options["node"] ?? scene.Node;
+        var node = options["node"] ?? context.Node;
         if (options.Has("query") || options.Has("query-all"))
         {
             var nodes = options.Has("query-all") || options["node"] is { Length: 0 }
-                ? scene.Cib.Status.Nodes.Select(state => state.Name)
+                ? context.Cib.Status.Nodes.Select(state => state.Name)
                 : [node];
             var lines = nodes
-                .Select(one => (Node: one, Value: Transient(scene.Cib, one, name)))
+                .Select(one => (Node: one, Value: Transient(context.Cib, one, name)))
                 .Where(pair => pair.Value is not null)
                 .Select(pair => $"name=\"{name}\" host=\"{pair.Node}\" value=\"{pair.Value}\"")
                 .ToList();
             return lines.Count > 0
-                ? new ToolStep.Say(string.Join('\n', lines))
+                ? new ToolStep.Print(string.Join('\n', lines))
                 : new ToolStep.Fail(ExitCode.NoSuchObject, $"Could not query value of {name}: attribute does not exist");
         }
 
@@ -179,16 +179,16 @@ internal static class AttributeTools
         if (value is null && !options.Has("delete"))
         {
             return options.Has("update-delay")
-                ? new ToolStep.Say("")
+                ? new ToolStep.Print("")
                 : new ToolStep.Fail(ExitCode.Usage, "neither a value nor --delete nor --query");
         }
 
-        var step = Write(scene, node, name, options.Has("delete") ? null : value, isPermanent: false);
+        var step = Write(context, node, name, options.Has("delete") ? null : value, isPermanent: false);
         var delay = DelayOf(options["delay"]);
 
         // The first value of an attribute is set without dampening, because there is no earlier value to flap with.
-        var isKnown = Transient(scene.Cib, node, name) is not null;
-        return delay > 0 && value is not null && step is not ToolStep.Say && isKnown
+        var isKnown = Transient(context.Cib, node, name) is not null;
+        return delay > 0 && value is not null && step is not ToolStep.Print && isKnown
             ? new ToolStep.Dampen(node, name, value, delay) : step;
     }
 
@@ -202,66 +202,67 @@ internal static class AttributeTools
         Transient(cib, node, name) ?? Permanent(cib, node, name);
 
     private static ToolStep OnNode(
-        ToolOptions options, ToolScene scene, string node, string name, bool isPermanent, bool isQuiet)
+        ToolOptions options, ToolContext context, string node, string name, bool isPermanent, bool isQuiet)
     {
-        if (scene.Cib.Status.Find(node) is null && scene.Cib.Configuration.Nodes.All(known => known.Name != node))
+        if (context.Cib.Status.Find(node) is null && context.Cib.Configuration.Nodes.All(known => known.Name != node))
         {
             return new ToolStep.Fail(ExitCode.NoSuchObject, $"there is no node {node}");
         }
 
         if (options.Has("delete") || options.Has("delete-attr"))
         {
-            return Write(scene, node, name, null, isPermanent);
+            return Write(context, node, name, null, isPermanent);
         }
 
         if ((options["update"] ?? options["attr-value"]) is { } wanted)
         {
-            return Write(scene, node, name, Added(wanted, Present(scene.Cib, node, name, isPermanent)), isPermanent);
+            return Write(
+                context, node, name, Added(wanted, Present(context.Cib, node, name, isPermanent)), isPermanent);
         }
 
-        var value = Present(scene.Cib, node, name, isPermanent) ?? options["default"];
+        var value = Present(context.Cib, node, name, isPermanent) ?? options["default"];
         if (value is null)
         {
             return new ToolStep.Fail(ExitCode.NoSuchObject, $"{node} has no attribute {name}");
         }
 
-        return new ToolStep.Say(isQuiet
+        return new ToolStep.Print(isQuiet
             ? value
             : $"scope={(isPermanent ? "nodes" : "status")}  name={name} value={value}");
     }
 
-    private static ToolStep ClusterOption(ToolOptions options, ToolScene scene)
+    private static ToolStep ClusterOption(ToolOptions options, ToolContext context)
     {
         if ((options["name"] ?? options["attr-name"]) is not { Length: > 0 } name)
         {
             return new ToolStep.Fail(ExitCode.Usage, "--name is missing");
         }
 
-        var present = scene.Cib.Configuration.Property(name);
+        var present = context.Cib.Configuration.Property(name);
         if (options.Has("delete") || options.Has("delete-attr"))
         {
             return present is null
-                ? new ToolStep.Say("")
+                ? new ToolStep.Print("")
                 : new ToolStep.Change(new CibChange.SetProperty(name, null, "crm_attribute"));
         }
 
         if ((options["update"] ?? options["attr-value"]) is { } wanted)
         {
             return present == wanted
-                ? new ToolStep.Say("")
+                ? new ToolStep.Print("")
                 : new ToolStep.Change(new CibChange.SetProperty(name, wanted, "crm_attribute"));
         }
 
         return (present ?? options["default"]) is { } value
-            ? new ToolStep.Say(IsQuiet(options) ? value : $"scope=crm_config  name={name} value={value}")
+            ? new ToolStep.Print(IsQuiet(options) ? value : $"scope=crm_config  name={name} value={value}")
             : new ToolStep.Fail(ExitCode.NoSuchObject, $"the cluster has no option {name}");
     }
 
     // Skip the log entry if the value is unchanged, because agents set the same value on every monitor.
-    private static ToolStep Write(ToolScene scene, string node, string name, string? value, bool isPermanent) =>
-        Present(scene.Cib, node, name, isPermanent) == value
-            ? new ToolStep.Say("")
-            : !isPermanent && scene.Cib.Status.Find(node) is { } state
+    private static ToolStep Write(ToolContext context, string node, string name, string? value, bool isPermanent) =>
+        Present(context.Cib, node, name, isPermanent) == value
+            ? new ToolStep.Print("")
+            : !isPermanent && context.Cib.Status.Find(node) is { } state
                 && DampenedValues.Waiting(state, name) is not null
             ? new ToolStep.Dampen(node, name, value, 0)
             : new ToolStep.Change(new CibChange.SetAttribute(node, name, value, isPermanent, "an agent"));
@@ -286,9 +287,9 @@ internal static class AttributeTools
             : ((int.TryParse(present, out var before) ? before : 0) + by).ToString(CultureInfo.InvariantCulture);
     }
 
-    private static string PromotionName(string? resource, ToolScene scene)
+    private static string PromotionName(string? resource, ToolContext context)
     {
-        var id = string.IsNullOrEmpty(resource) ? scene.Resource ?? "" : resource;
+        var id = string.IsNullOrEmpty(resource) ? context.Resource ?? "" : resource;
         var colon = id.IndexOf(':', StringComparison.Ordinal);
         return id.Length == 0 ? "" : $"master-{(colon < 0 ? id : id[..colon])}";
     }

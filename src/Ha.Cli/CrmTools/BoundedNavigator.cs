@@ -10,7 +10,7 @@ namespace Ha.Cli.CrmTools;
 internal sealed class BoundedNavigator(XPathNavigator inner, BoundedNavigator.Budget budget) : XPathNavigator
 {
     // Reading this many characters of text counts as one step.
-    private const int LettersOfStep = 16;
+    private const int CharactersPerStep = 16;
 
     /// <inheritdoc/>
     public override string BaseURI => inner.BaseURI;
@@ -45,7 +45,7 @@ internal sealed class BoundedNavigator(XPathNavigator inner, BoundedNavigator.Bu
         get
         {
             var text = inner.Value;
-            budget.Take(1 + text.Length / LettersOfStep);
+            budget.Take(1 + text.Length / CharactersPerStep);
             return text;
         }
     }

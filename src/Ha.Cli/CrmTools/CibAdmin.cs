@@ -23,7 +23,7 @@ internal static class CibAdmin
         ["query", "create", "modify", "replace", "delete", "delete-all", "patch", "bump", "upgrade", "erase"];
 
     // The sections that cibadmin may not change in a live cluster.
-    private static readonly string[] s_closed = ["nodes", "alerts", "acls"];
+    private static readonly string[] s_readOnlySections = ["nodes", "alerts", "acls"];
 
     private static readonly string[] s_asWhole =
         ["crm_config", "rsc_defaults", "op_defaults", "fencing-topology", "tags"];
@@ -41,15 +41,15 @@ internal static class CibAdmin
     ];
 
     /// <summary>Runs cibadmin and returns its output or the change to make.</summary>
-    public static ToolStep Decide(ToolOptions options, ToolScene scene)
+    public static ToolStep Decide(ToolOptions options, ToolContext context)
     {
-        var text = scene.FileText ?? CibXmlWriter.Write(scene.Cib, CibDialect.Pacemaker21);
+        var text = context.FileText ?? CibXmlWriter.Write(context.Cib, CibDialect.Pacemaker21);
         switch (options.LastOf(s_verbs))
         {
             case "query":
-                return CibQuery.Ask(options, text);
+                return CibQuery.Run(options, text);
             case "bump" or "upgrade":
-                return new ToolStep.Say("");
+                return new ToolStep.Print("");
             case "erase":
                 return new ToolStep.Fail(ExitCode.Refused, "the whole configuration is changed with ha apply");
             case null:
@@ -65,14 +65,14 @@ internal static class CibAdmin
         }
 
         var after = new XDocument(new XElement(before!)).Root!;
-        return Edit(options, scene, after) ?? Finish(scene, before!, after);
+        return Edit(options, context, after) ?? Finish(context, before!, after);
     }
 
     // Applies the requested edit to the XML in place. Returns null on success.
-    private static ToolStep.Fail? Edit(ToolOptions options, ToolScene scene, XElement cib)
+    private static ToolStep.Fail? Edit(ToolOptions options, ToolContext context, XElement cib)
     {
         XElement? given = null;
-        if ((options["xml-text"] ?? scene.Given?.FirstOrDefault()) is { } fragment)
+        if ((options["xml-text"] ?? context.InputTexts?.FirstOrDefault()) is { } fragment)
         {
             if (!CibEdit.TryRead(fragment, out given, out var mistake))
             {
@@ -120,7 +120,7 @@ internal static class CibAdmin
         List<XElement> found;
         try
         {
-            found = CibEdit.Find(cib, path, CibQuery.MostSteps);
+            found = CibEdit.Find(cib, path, CibQuery.MaxSteps);
         }
         catch (XPathException e)
         {
@@ -151,7 +151,7 @@ internal static class CibAdmin
         }
     }
 
-    private static ToolStep Finish(ToolScene scene, XElement before, XElement after)
+    private static ToolStep Finish(ToolContext context, XElement before, XElement after)
     {
         // Remove the empty sections that CibEdit.Section created during the lookup, so that they do not count as
         // changes.
@@ -159,16 +159,17 @@ internal static class CibAdmin
             && before.Element("configuration")?.Element(one.Name) is null).Remove();
         if (XNode.DeepEquals(before.Element("configuration"), after.Element("configuration")))
         {
-            return new ToolStep.Say("");
+            return new ToolStep.Print("");
         }
 
-        if (scene.FileText is null && TouchesLive(before, after))
+        if (context.FileText is null && TouchesLive(before, after))
         {
             return new ToolStep.Fail(
                 ExitCode.Refused, "sets whose id begins with live- are what commands set: use crm_resource --meta or crm_attribute");
         }
 
-        if (s_closed.FirstOrDefault(name => !IsSame(before, after, name)) is { } closed && scene.FileText is null)
+        if (s_readOnlySections.FirstOrDefault(name => !IsSame(before, after, name)) is { } closed
+            && context.FileText is null)
         {
             return new ToolStep.Fail(ExitCode.Refused, $"{closed} are changed with ha apply, and attributes of nodes with crm_attribute");
         }
@@ -180,19 +181,19 @@ internal static class CibAdmin
         }
 
         var (next, problem) = EditedConfiguration.Of(
-            scene.Cib.Configuration, edited.Configuration, (section, id) => PlaceOf(before, after, section, id));
-        if (next is not null && scene.FileText is null)
+            context.Cib.Configuration, edited.Configuration, (section, id) => PlaceOf(before, after, section, id));
+        if (next is not null && context.FileText is null)
         {
             problem = ClusterFileReader.ReadText(
-                ClusterFileWriter.Write(next), agents: scene.Agents().FileRules).Diagnostics
+                ClusterFileWriter.Write(next), agents: context.Agents().FileRules).Diagnostics
                 .FirstOrDefault(one => one.Severity == Severity.Error)?.Message ?? "";
         }
 
         return problem.Length > 0 ? new ToolStep.Fail(ExitCode.BadConfiguration, $"{Schema}: {problem}")
-            : scene.FileText is null
+            : context.FileText is null
             ? new ToolStep.Change(new CibChange.SetConfiguration(
-                next!, scene.Cib.SourceText, scene.Cib.Revision, EditedConfiguration.Source))
-            : new ToolStep.Rewrite(Counted(after).ToString() + "\n");
+                next!, context.Cib.SourceText, context.Cib.Revision, EditedConfiguration.Source))
+            : new ToolStep.Rewrite(BumpVersion(after).ToString() + "\n");
     }
 
     // Parses the edited XML. An unknown element is an error if the edit added it, but is tolerated if it was there
@@ -214,7 +215,7 @@ internal static class CibAdmin
     }
 
     // Increments the epoch attribute and resets num_updates, as Pacemaker does when it changes a CIB file.
-    private static XElement Counted(XElement cib)
+    private static XElement BumpVersion(XElement cib)
     {
         cib.SetAttributeValue("epoch", (long.TryParse(cib.Attribute("epoch")?.Value, out var epoch) ? epoch : 0) + 1);
         cib.SetAttributeValue("num_updates", "0");

@@ -89,7 +89,7 @@ internal static class CibEdit
 
         foreach (var element in given.Name == parent.Name ? given.Elements().ToList() : [given])
         {
-            if (Same(parent.Elements(), element) is not null)
+            if (FindMatch(parent.Elements(), element) is not null)
             {
                 return new ToolStep.Fail(
                     ExitCode.Exists, $"Call failed: File exists: there is a {Shown(element)} already; -M changes it");
@@ -177,7 +177,7 @@ internal static class CibEdit
 
         foreach (var child in given.Elements())
         {
-            if (Same(into.Elements(), child) is { } same)
+            if (FindMatch(into.Elements(), child) is { } same)
             {
                 Merge(same, child);
             }
@@ -196,13 +196,13 @@ internal static class CibEdit
 
     /// <summary>Returns the candidate with the same name and ID as <paramref name="given"/>. Elements without an ID
     /// match by name.</summary>
-    public static XElement? Same(IEnumerable<XElement> among, XElement given) =>
+    public static XElement? FindMatch(IEnumerable<XElement> among, XElement given) =>
         among.FirstOrDefault(element => element.Name == given.Name && IdOf(element) == IdOf(given));
 
     private static XElement? Find(XElement scope, XElement given) =>
         IdOf(given) is null
             ? scope.DescendantsAndSelf(given.Name).FirstOrDefault()
-            : Same(scope.DescendantsAndSelf(), given);
+            : FindMatch(scope.DescendantsAndSelf(), given);
 
     private static string? IdOf(XElement element) => element.Attribute("id")?.Value;
 

@@ -23,9 +23,9 @@ internal static class CibPatch
 
     /// <summary>Implements crm_diff: prints the patch between two files, or the result of applying a patch to a
     /// file.</summary>
-    public static ToolStep Diff(ToolOptions options, ToolScene scene)
+    public static ToolStep Diff(ToolOptions options, ToolContext context)
     {
-        if (scene.Given is not { Count: 2 } given)
+        if (context.InputTexts is not { Count: 2 } given)
         {
             return new ToolStep.Fail(ExitCode.Usage, "name two files: --original and --new, or --original and --patch");
         }
@@ -39,12 +39,12 @@ internal static class CibPatch
         if (options.Has("patch"))
         {
             var root = new XDocument(before).Root!;
-            return Apply(root, after!) is { } refusal ? refusal : new ToolStep.Say(root.ToString());
+            return Apply(root, after!) is { } refusal ? refusal : new ToolStep.Print(root.ToString());
         }
 
         return Between(before!, after!) is { } patch
-            ? new ToolStep.Say(patch.ToString()) { Code = ExitCode.Failed }
-            : new ToolStep.Say("");
+            ? new ToolStep.Print(patch.ToString()) { Code = ExitCode.Failed }
+            : new ToolStep.Print("");
     }
 
     /// <summary>Returns the patch that turns one document into the other; null if they are equal.</summary>
@@ -92,7 +92,7 @@ internal static class CibPatch
 
     private static void Compare(XElement before, XElement after, string path, List<XElement> changes)
     {
-        changes.AddRange(before.Elements().Where(child => CibEdit.Same(after.Elements(), child) is null)
+        changes.AddRange(before.Elements().Where(child => CibEdit.FindMatch(after.Elements(), child) is null)
             .Select(child => new XElement(
                 "change", new XAttribute("operation", "delete"), new XAttribute("path", path + CibEdit.StepTo(child)))));
         if (AttributesOf(before, after) is { Count: > 0 } attributes)
@@ -105,7 +105,7 @@ internal static class CibPatch
 
         foreach (var (position, child) in after.Elements().Index())
         {
-            if (CibEdit.Same(before.Elements(), child) is { } old)
+            if (CibEdit.FindMatch(before.Elements(), child) is { } old)
             {
                 Compare(old, child, path + CibEdit.StepTo(child), changes);
             }
@@ -181,7 +181,7 @@ internal static class CibPatch
     {
         try
         {
-            return CibEdit.Find(cib, path, CibQuery.MostSteps).FirstOrDefault();
+            return CibEdit.Find(cib, path, CibQuery.MaxSteps).FirstOrDefault();
         }
         catch (XPathException)
         {

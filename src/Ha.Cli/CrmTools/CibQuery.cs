@@ -12,25 +12,25 @@ internal static class CibQuery
 {
     /// <summary>The step limit for XPath: 100 times the cost of searching for one attribute in a status with 10,000
     /// operations.</summary>
-    public const long MostSteps = 50_000_000;
+    public const long MaxSteps = 50_000_000;
 
     private const int LongestPath = 4096;
 
     /// <summary>Runs the query.</summary>
     /// <param name="options">The command-line options.</param>
     /// <param name="text">The CIB XML.</param>
-    public static ToolStep Ask(ToolOptions options, string text)
+    public static ToolStep Run(ToolOptions options, string text)
     {
         var path = options["xpath"] ?? (options["scope"] is { } scope && scope != "all" ? $"//{scope}" : null);
         return path is null && !options.Has("no-children")
-            ? new ToolStep.Say(text.TrimEnd())
+            ? new ToolStep.Print(text.TrimEnd())
             : options.Has("node-path") || options.Has("no-children")
             ? Places(text, path ?? "/cib", options.Has("node-path"))
             : Find(text, path!);
     }
 
     /// <summary>Returns the XML that an XPath expression selects, within a step limit.</summary>
-    internal static ToolStep Find(string text, string path, long mostSteps = MostSteps) => Within(path, () =>
+    internal static ToolStep Find(string text, string path, long mostSteps = MaxSteps) => Within(path, () =>
     {
         using var reader = XmlReader.Create(new StringReader(text));
         var document = new BoundedNavigator(
@@ -52,20 +52,20 @@ internal static class CibQuery
         return elements switch
         {
             [] => new ToolStep.Fail(ExitCode.NoSuchObject, "No such device or address: nothing is found"),
-            [var one] => new ToolStep.Say(one),
-            _ => new ToolStep.Say(
+            [var one] => new ToolStep.Print(one),
+            _ => new ToolStep.Print(
                 new StringBuilder("<xpath-query>\n").AppendJoin('\n', elements).Append("\n</xpath-query>").ToString()),
         };
     });
 
     private static ToolStep Places(string text, string path, bool asPaths) => Within(path, () =>
     {
-        var lines = CibEdit.Find(XElement.Parse(text), path, MostSteps)
+        var lines = CibEdit.Find(XElement.Parse(text), path, MaxSteps)
             .Select(one => asPaths ? CibEdit.PathOf(one) : new XElement(one.Name, one.Attributes()).ToString())
             .ToList();
         return lines.Count == 0
             ? new ToolStep.Fail(ExitCode.NoSuchObject, "No such device or address: nothing is found")
-            : new ToolStep.Say(string.Join('\n', lines));
+            : new ToolStep.Print(string.Join('\n', lines));
     });
 
     private static ToolStep Within(string path, Func<ToolStep> find)

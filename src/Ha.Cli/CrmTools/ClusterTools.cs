@@ -45,41 +45,41 @@ internal static class ClusterTools
     ];
 
     /// <summary>Implements crm_node.</summary>
-    public static ToolStep Node(ToolOptions options, ToolScene scene)
+    public static ToolStep Node(ToolOptions options, ToolContext context)
     {
         var asked = options.LastOf("list", "partition", "quorum", "name", "cluster-id", "name-for-id");
         switch (asked)
         {
             case "list":
-                return new ToolStep.Say(string.Join('\n', scene.Cib.Configuration.Nodes
+                return new ToolStep.Print(string.Join('\n', context.Cib.Configuration.Nodes
                     .Where(node => node.Kind == NodeKind.Member)
-                    .Select(node => $"{node.Id} {node.Name} {(IsMember(scene.Cib, node.Name) ? "member" : "lost")}")));
+                    .Select(node => $"{node.Id} {node.Name} {(IsMember(context.Cib, node.Name) ? "member" : "lost")}")));
             case "partition":
-                return new ToolStep.Say(string.Join(' ', scene.Cib.Configuration.Nodes
-                    .Select(node => node.Name).Where(name => IsMember(scene.Cib, name))));
+                return new ToolStep.Print(string.Join(' ', context.Cib.Configuration.Nodes
+                    .Select(node => node.Name).Where(name => IsMember(context.Cib, name))));
             case "quorum":
-                return new ToolStep.Say(scene.HasQuorum ? "1" : "0");
+                return new ToolStep.Print(context.HasQuorum ? "1" : "0");
         }
 
         var found = asked is "name-for-id"
-            ? scene.Cib.Configuration.Nodes.FirstOrDefault(node => node.Id == options["name-for-id"])
-            : scene.Cib.Configuration.Nodes.FirstOrDefault(node => node.Name == scene.Node);
+            ? context.Cib.Configuration.Nodes.FirstOrDefault(node => node.Id == options["name-for-id"])
+            : context.Cib.Configuration.Nodes.FirstOrDefault(node => node.Name == context.Node);
         return (asked, found) switch
         {
-            ("cluster-id", { } node) => new ToolStep.Say(node.Id),
-            ("cluster-id", null) => new ToolStep.Fail(ExitCode.NoSuchObject, $"{scene.Node} has no id"),
-            ("name-for-id", { } node) => new ToolStep.Say(node.Name),
+            ("cluster-id", { } node) => new ToolStep.Print(node.Id),
+            ("cluster-id", null) => new ToolStep.Fail(ExitCode.NoSuchObject, $"{context.Node} has no id"),
+            ("name-for-id", { } node) => new ToolStep.Print(node.Name),
             ("name-for-id", null) => new ToolStep.Fail(ExitCode.NoSuchObject, "there is no node with this id"),
-            _ => new ToolStep.Say(scene.Node),
+            _ => new ToolStep.Print(context.Node),
         };
     }
 
     /// <summary>Implements the subset of crm_resource that agents use.</summary>
-    public static ToolStep Resource(ToolOptions options, ToolScene scene)
+    public static ToolStep Resource(ToolOptions options, ToolContext context)
     {
         if (options.Has("list-raw"))
         {
-            return new ToolStep.Say(string.Join('\n', scene.Cib.Configuration.Resources.SelectMany(Primitives)
+            return new ToolStep.Print(string.Join('\n', context.Cib.Configuration.Resources.SelectMany(Primitives)
                 .Select(primitive => primitive.Id)));
         }
 
@@ -92,7 +92,7 @@ internal static class ClusterTools
 
         if (options.Has("list-operations") || options.Has("list-all-operations"))
         {
-            return SituationTools.Operations(scene, id, node, isAll: options.Has("list-all-operations"));
+            return ActivityTools.Operations(context, id, node, isAll: options.Has("list-all-operations"));
         }
 
         if (options.Has("fail"))
@@ -100,7 +100,7 @@ internal static class ClusterTools
             return new ToolStep.Fail(ExitCode.Unknown, "a failure is what a monitor finds here: the next one looks");
         }
 
-        var found = scene.Cib.Configuration.Resources.SelectMany(ResourceTree.Of).FirstOrDefault(one => one.Id == id);
+        var found = context.Cib.Configuration.Resources.SelectMany(ResourceTree.Of).FirstOrDefault(one => one.Id == id);
         if (found is null)
         {
             return new ToolStep.Fail(ExitCode.NoSuchObject, id is null ? "--resource is missing" : $"there is no resource {id}");
@@ -108,7 +108,7 @@ internal static class ClusterTools
 
         if (options["get-parameter"] is { } name)
         {
-            return Parameter(options, scene, found, name);
+            return Parameter(options, context, found, name);
         }
 
         if (options["set-parameter"] is { } set)
@@ -116,7 +116,7 @@ internal static class ClusterTools
             if (options.Has("utilization"))
             {
                 return options["parameter-value"] == found.Utilization.Winner(set)
-                    ? new ToolStep.Say("")
+                    ? new ToolStep.Print("")
                     : new ToolStep.Fail(
                         ExitCode.Unknown,
                         $"what {found.Id} needs stands in the cluster file here: utilization {{ {set} = {options["parameter-value"]} }}");
@@ -134,7 +134,7 @@ internal static class ClusterTools
                 : new ToolStep.Fail(ExitCode.Unknown, "parameters stand in the cluster file here");
         }
 
-        var at = RunningOn(scene.Cib, found.Id);
+        var at = RunningOn(context.Cib, found.Id);
         if (options.Has("ban"))
         {
             return node is not null && !at.Contains(node, StringComparer.Ordinal)
@@ -143,22 +143,22 @@ internal static class ClusterTools
         }
 
         return options.Has("locate")
-            ? Where(options, scene.Cib, found)
+            ? Where(options, context.Cib, found)
             : new ToolStep.Fail(ExitCode.Usage, "crm_resource is not asked for anything that it knows here");
     }
 
     /// <summary>Implements crm_mon with one-shot XML output, the only mode that agents use.</summary>
-    public static ToolStep Monitor(ToolOptions options, ToolScene scene) => options.Has("daemonize")
+    public static ToolStep Monitor(ToolOptions options, ToolContext context) => options.Has("daemonize")
         ? new ToolStep.Fail(
             ExitCode.Unknown, "no page is written in the background here (ClusterMon is not needed): see ha status --json")
         : options.Has("as-xml") || options["output-as"] == "xml"
-            ? new ToolStep.Say(MonitorXml.Of(scene, options.Has("as-xml")))
+            ? new ToolStep.Print(MonitorXml.Of(context, options.Has("as-xml")))
             : new ToolStep.Fail(ExitCode.Unknown, "for people there is ha status; for programs: crm_mon -1 --output-as=xml");
 
     /// <summary>Implements pacemakerd --version and --features.</summary>
-    public static ToolStep Daemon(ToolOptions options, ToolScene scene) => options.Has("version") || options.Has("features")
-        ? new ToolStep.Say($"Pacemaker {PacemakerLikeness.Version}"
-            + (options.Has("features") ? $"\n Supporting v{PacemakerLikeness.FeatureSet}:" : ""))
+    public static ToolStep Daemon(ToolOptions options, ToolContext context) => options.Has("version") || options.Has("features")
+        ? new ToolStep.Print($"Pacemaker {EmulatedPacemaker.Version}"
+            + (options.Has("features") ? $"\n Supporting v{EmulatedPacemaker.FeatureSet}:" : ""))
         : new ToolStep.Fail(ExitCode.Unknown, "this is HaCluster: see ha run");
 
     /// <summary>Returns the nodes on which a resource, or an instance of it, is running.</summary>
@@ -192,20 +192,20 @@ internal static class ClusterTools
     private static IEnumerable<Primitive> Primitives(Resource resource) =>
         ResourceTree.Of(resource).OfType<Primitive>();
 
-    private static ToolStep Parameter(ToolOptions options, ToolScene scene, Resource found, string name)
+    private static ToolStep Parameter(ToolOptions options, ToolContext context, Resource found, string name)
     {
         var sets = options.Has("meta") ? found.Meta : options.Has("utilization") ? found.Utilization : found.Parameters;
 
         // A child resource inherits the meta attributes of its clone or group, unless it sets them itself.
         var outer = options.Has("meta")
-            ? scene.Cib.Configuration.Resources
+            ? context.Cib.Configuration.Resources
                 .Where(resource => resource.Id != found.Id && ResourceTree.Of(resource).Contains(found))
                 .SelectMany(resource => resource.Meta)
             : [];
         var value = sets.Winner(name) ?? outer.Winner(name);
         return value is null
             ? new ToolStep.Fail(ExitCode.NoSuchObject, $"Attribute '{name}' not found for '{found.Id}'")
-            : new ToolStep.Say(value);
+            : new ToolStep.Print(value);
     }
 
     // Implements --locate. A group or clone counts as running on every node that runs one of its primitives.
@@ -218,7 +218,7 @@ internal static class ClusterTools
             .Select(one => options.Has("quiet") ? one.Name
                 : $"resource {resource.Id} is running on: {one.Name}{(one.Roles.Contains("Promoted") ? " Promoted" : "")}")
             .ToList();
-        return new ToolStep.Say(at.Count > 0 ? string.Join('\n', at)
+        return new ToolStep.Print(at.Count > 0 ? string.Join('\n', at)
             : options.Has("quiet") ? "" : $"resource {resource.Id} is NOT running");
     }
 }

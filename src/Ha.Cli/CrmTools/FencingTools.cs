@@ -21,28 +21,29 @@ internal static class FencingTools
     ];
 
     /// <summary>Runs stonith_admin and returns its output or the change to make.</summary>
-    public static ToolStep Decide(ToolOptions options, ToolScene scene)
+    public static ToolStep Decide(ToolOptions options, ToolContext context)
     {
         var asked = options.LastOf("fence", "reboot", "unfence", "confirm", "history", "last", "list-registered");
         switch (asked)
         {
             case "fence" or "reboot" or "unfence":
-                return Fence(options, scene, options[asked]!, asked switch { "fence" => "off", "reboot" => "reboot", _ => "on" });
+                return Fence(options, context, options[asked]!, asked switch { "fence" => "off", "reboot" => "reboot", _ => "on" });
             case "confirm":
-                return new ToolStep.Change(new CibChange.ConfirmOff(options[asked]!, "", "stonith_admin --confirm", scene.Now));
+                return new ToolStep.Change(new CibChange.ConfirmOff(options[asked]!, "", "stonith_admin --confirm", context.Now));
             case "history" or "last":
-                return History(options, scene, options[asked]!);
+                return History(options, context, options[asked]!);
             case "list-registered":
-                return new ToolStep.Say(string.Join('\n', scene.Cib.Configuration.Resources.SelectMany(ResourceTree.Of)
+                return new ToolStep.Print(
+                    string.Join('\n', context.Cib.Configuration.Resources.SelectMany(ResourceTree.Of)
                     .OfType<Primitive>().Where(one => one.IsFencingDevice).Select(one => one.Id)));
             default:
                 return new ToolStep.Fail(ExitCode.Usage, "stonith_admin is not asked for anything that it knows here");
         }
     }
 
-    private static ToolStep Fence(ToolOptions options, ToolScene scene, string node, string action)
+    private static ToolStep Fence(ToolOptions options, ToolContext context, string node, string action)
     {
-        var records = scene.Cib.Status.Fencing.Where(record => record.Target == node).ToList();
+        var records = context.Cib.Status.Fencing.Where(record => record.Target == node).ToList();
         if (records.Find(record => record.State == FencingState.Pending) is { } running)
         {
             return new ToolStep.Fencing(null, running.Id);
@@ -50,12 +51,12 @@ internal static class FencingTools
 
         var tolerance = Seconds(options["tolerance"]);
         if (records.Exists(record => record.State == FencingState.Succeeded && record.Action != "on"
-            && record.CompletedAt >= scene.Now - tolerance && tolerance > 0))
+            && record.CompletedAt >= context.Now - tolerance && tolerance > 0))
         {
-            return new ToolStep.Say("");
+            return new ToolStep.Print("");
         }
 
-        var id = string.Create(CultureInfo.InvariantCulture, $"person-{node}-{scene.Now}");
+        var id = string.Create(CultureInfo.InvariantCulture, $"person-{node}-{context.Now}");
         return new ToolStep.Fencing(
             new CibChange.RequestFencing(new FencingRecord
             {
@@ -63,22 +64,22 @@ internal static class FencingTools
                 Target = node,
                 Action = action,
                 Reason = $"{options["tag"] ?? "a program"} asked for it with stonith_admin",
-                RequestedAt = scene.Now,
+                RequestedAt = context.Now,
             }),
             id);
     }
 
-    private static ToolStep History(ToolOptions options, ToolScene scene, string node)
+    private static ToolStep History(ToolOptions options, ToolContext context, string node)
     {
-        var records = scene.Cib.Status.Fencing.Where(record => node is "*" || record.Target == node).ToList();
+        var records = context.Cib.Status.Fencing.Where(record => node is "*" || record.Target == node).ToList();
         if (options["output-as"] != "xml")
         {
-            return new ToolStep.Say(string.Join('\n', records.Select(record => options.Has("quiet")
+            return new ToolStep.Print(string.Join('\n', records.Select(record => options.Has("quiet")
                 ? record.CompletedAt.ToString(CultureInfo.InvariantCulture)
                 : $"{record.Action} of {record.Target}: {StateOf(record)}")));
         }
 
-        return new ToolStep.Say(new XElement(
+        return new ToolStep.Print(new XElement(
             "pacemaker-result", new XAttribute("api-version", "2.25"), new XAttribute("request", "stonith_admin"),
             new XElement("fence_history", new XAttribute("target", node), records.Select(record => new XElement(
                 "fence_event", new XAttribute("action", record.Action), new XAttribute("target", record.Target),

@@ -17,9 +17,9 @@ internal static class MonitorXml
     private static readonly XmlWriterSettings s_settings = new() { Indent = true, OmitXmlDeclaration = true };
 
     /// <summary>Returns the XML text.</summary>
-    /// <param name="scene">The cluster state.</param>
+    /// <param name="context">The cluster state.</param>
     /// <param name="isOld">True for the legacy --as-xml format, whose root element is crm_mon.</param>
-    public static string Of(ToolScene scene, bool isOld)
+    public static string Of(ToolContext context, bool isOld)
     {
         var text = new StringBuilder(Declaration);
         using (var xml = XmlWriter.Create(text, s_settings))
@@ -27,7 +27,7 @@ internal static class MonitorXml
             xml.WriteStartElement(isOld ? "crm_mon" : "pacemaker-result");
             if (isOld)
             {
-                xml.WriteAttributeString("version", PacemakerLikeness.Version);
+                xml.WriteAttributeString("version", EmulatedPacemaker.Version);
             }
             else
             {
@@ -35,23 +35,23 @@ internal static class MonitorXml
                 xml.WriteAttributeString("request", "crm_mon");
             }
 
-            WriteSummary(xml, scene);
+            WriteSummary(xml, context);
             xml.WriteStartElement("nodes");
-            foreach (var node in scene.Cib.Configuration.Nodes)
+            foreach (var node in context.Cib.Configuration.Nodes)
             {
-                WriteNode(xml, scene.Cib, node);
+                WriteNode(xml, context.Cib, node);
             }
 
             xml.WriteEndElement();
             xml.WriteStartElement("resources");
-            foreach (var resource in scene.Cib.Configuration.Resources)
+            foreach (var resource in context.Cib.Configuration.Resources)
             {
-                WriteResource(xml, scene.Cib, resource);
+                WriteResource(xml, context.Cib, resource);
             }
 
             xml.WriteEndElement();
             xml.WriteStartElement("bans");
-            foreach (var ban in LocationFacts.Bans(scene.Cib, scene.Now))
+            foreach (var ban in LocationFacts.Bans(context.Cib, context.Now))
             {
                 xml.WriteStartElement("ban");
                 xml.WriteAttributeString("id", ban.Constraint);
@@ -71,22 +71,22 @@ internal static class MonitorXml
     }
 
     // DRBD's handler reads the quorum state from the current_dc line.
-    private static void WriteSummary(XmlWriter xml, ToolScene scene)
+    private static void WriteSummary(XmlWriter xml, ToolContext context)
     {
-        var options = scene.Cib.Configuration;
+        var options = context.Cib.Configuration;
         xml.WriteStartElement("summary");
         xml.WriteStartElement("stack");
         xml.WriteAttributeString("type", "corosync");
         xml.WriteEndElement();
         xml.WriteStartElement("current_dc");
-        var coordinator = scene.Cib.FindCoordinator();
+        var coordinator = context.Cib.FindCoordinator();
         Write(xml, "present", coordinator is not null);
         if (coordinator is not null)
         {
-            xml.WriteAttributeString("version", PacemakerLikeness.Version);
+            xml.WriteAttributeString("version", EmulatedPacemaker.Version);
             xml.WriteAttributeString("name", coordinator.Name);
             xml.WriteAttributeString("id", coordinator.Id);
-            Write(xml, "with_quorum", scene.HasQuorum);
+            Write(xml, "with_quorum", context.HasQuorum);
         }
 
         xml.WriteEndElement();

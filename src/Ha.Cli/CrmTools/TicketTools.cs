@@ -25,11 +25,11 @@ internal static class TicketTools
     ];
 
     /// <summary>Runs crm_ticket and returns its output or the change to make.</summary>
-    public static ToolStep Decide(ToolOptions options, ToolScene scene)
+    public static ToolStep Decide(ToolOptions options, ToolContext context)
     {
         var id = options["ticket"];
-        var known = scene.Cib.Status.Tickets.FirstOrDefault(ticket => ticket.Id == id);
-        if (ChangesOf(options, scene.Now) is { Count: > 0 } changes)
+        var known = context.Cib.Status.Tickets.FirstOrDefault(ticket => ticket.Id == id);
+        if (ChangesOf(options, context.Now) is { Count: > 0 } changes)
         {
             return id is null
                 ? new ToolStep.Fail(ExitCode.Usage, "--ticket is missing")
@@ -48,30 +48,30 @@ internal static class TicketTools
                     Reason));
         }
 
-        return known is null && id is not null ? Missing(id) : Ask(options, scene, known);
+        return known is null && id is not null ? Missing(id) : Ask(options, context, known);
     }
 
-    private static ToolStep Ask(ToolOptions options, ToolScene scene, Ticket? known)
+    private static ToolStep Ask(ToolOptions options, ToolContext context, Ticket? known)
     {
         if (options["get-attr"] is { } name)
         {
             return known is null ? new ToolStep.Fail(ExitCode.Usage, "--ticket is missing")
                 : (known.AllAttributes().GetValueOrDefault(name) ?? options["default"]) is { } value
-                ? new ToolStep.Say(value)
+                ? new ToolStep.Print(value)
                 : new ToolStep.Fail(ExitCode.NoSuchObject, $"{known.Id} has no attribute {name}");
         }
 
-        var tickets = known is null ? scene.Cib.Status.Tickets : [known];
+        var tickets = known is null ? context.Cib.Status.Tickets : [known];
         return options.LastOf("info", "details", "raw", "query-xml", "constraints") switch
         {
-            "query-xml" => new ToolStep.Say("State XML:\n\n" + string.Join('\n', tickets.Select(ticket => new XElement(
+            "query-xml" => new ToolStep.Print("State XML:\n\n" + string.Join('\n', tickets.Select(ticket => new XElement(
                 "ticket_state", new XAttribute("id", ticket.Id),
                 ticket.AllAttributes().Select(pair => new XAttribute(pair.Key, pair.Value))).ToString()))),
-            "raw" => new ToolStep.Say(string.Join('\n', tickets.Select(ticket => ticket.Id))),
-            "constraints" => new ToolStep.Say(string.Join('\n', scene.Cib.Configuration.Constraints
+            "raw" => new ToolStep.Print(string.Join('\n', tickets.Select(ticket => ticket.Id))),
+            "constraints" => new ToolStep.Print(string.Join('\n', context.Cib.Configuration.Constraints
                 .OfType<TicketConstraint>().Where(one => known is null || one.Ticket == known.Id)
                 .Select(one => one.Id))),
-            "info" or "details" => new ToolStep.Say(string.Join('\n', tickets.Select(ticket =>
+            "info" or "details" => new ToolStep.Print(string.Join('\n', tickets.Select(ticket =>
                 $"{ticket.Id}\t{(ticket.IsGranted ? "granted" : "revoked")}{(ticket.IsStandby ? " [standby]" : "")}"))),
             _ => new ToolStep.Fail(ExitCode.Usage, "crm_ticket is not asked for anything that it knows here"),
         };

@@ -8,8 +8,8 @@ namespace Ha.Cli.CrmTools;
 /// success the caller assumes that the node is fenced.</summary>
 internal static class ToolFencing
 {
-    private const long UsualSeconds = 120;
-    private static readonly TimeSpan s_look = TimeSpan.FromMilliseconds(500);
+    private const long DefaultTimeoutSeconds = 120;
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>True for a fencing command, which may take longer than the timeout of a request to the
     /// daemon.</summary>
@@ -20,7 +20,7 @@ internal static class ToolFencing
     /// <param name="client">The client for the local daemon.</param>
     /// <param name="step">The fencing request.</param>
     /// <param name="seconds">The timeout in seconds; 0 for the default.</param>
-    public static async Task<ToolStep> Carry(NodeClient client, ToolStep.Fencing step, long seconds)
+    public static async Task<ToolStep> RequestAndWait(NodeClient client, ToolStep.Fencing step, long seconds)
     {
         if (step.Wanted is { } wanted)
         {
@@ -34,18 +34,18 @@ internal static class ToolFencing
 
         var clock = TimeProvider.System;
         var start = clock.GetTimestamp();
-        while (clock.GetElapsedTime(start) < TimeSpan.FromSeconds(seconds == 0 ? UsualSeconds : seconds))
+        while (clock.GetElapsedTime(start) < TimeSpan.FromSeconds(seconds == 0 ? DefaultTimeoutSeconds : seconds))
         {
             var (_, cib, _) = await client.ReadCib(default);
             switch (cib?.Status.Fencing.FirstOrDefault(record => record.Id == step.Id))
             {
                 case { State: FencingState.Succeeded }:
-                    return new ToolStep.Say("");
+                    return new ToolStep.Print("");
                 case { State: FencingState.Failed } failed:
                     return new ToolStep.Fail(ExitCode.Failed, $"{failed.Target} was not fenced: {failed.Error}");
             }
 
-            await Task.Delay(s_look, clock);
+            await Task.Delay(s_pollInterval, clock);
         }
 
         return new ToolStep.Fail(ExitCode.TimedOut, "it is not fenced yet; it goes on: ha fence history");

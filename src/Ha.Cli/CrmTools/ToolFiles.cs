@@ -11,7 +11,7 @@ namespace Ha.Cli.CrmTools;
 internal static class ToolFiles
 {
     private const string FileVariable = "CIB_file";
-    private const long MostBytes = 96 * 1024 * 1024;
+    private const long MaxBytes = 96 * 1024 * 1024;
 
     private static readonly string[] s_named = ["original", "original-string", "new", "new-string", "patch"];
 
@@ -22,7 +22,8 @@ internal static class ToolFiles
     /// <summary>Reads the command's input files.</summary>
     /// <returns>The inputs named by options, the context built from CIB_file (null if it is not set), and an error
     /// (null on success).</returns>
-    public static (ValueList<string>? Given, ToolScene? File, ToolStep? Trouble) Read(string name, ToolOptions options)
+    public static (ValueList<string>? Given, ToolContext? File, ToolStep? Trouble) Read(
+        string name, ToolOptions options)
     {
         try
         {
@@ -36,7 +37,7 @@ internal static class ToolFiles
             return Environment.GetEnvironmentVariable(FileVariable) is not { Length: > 0 } path
                 || name is "crm_diff" or "pacemakerd"
                 ? (given, null, null)
-                : SceneOf(given, path);
+                : ContextOf(given, path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -54,7 +55,7 @@ internal static class ToolFiles
                 try
                 {
                     File.WriteAllText(Environment.GetEnvironmentVariable(FileVariable)!, rewrite.Text);
-                    return new ToolStep.Say("");
+                    return new ToolStep.Print("");
                 }
                 catch (Exception e) when (e is IOException or UnauthorizedAccessException)
                 {
@@ -69,7 +70,7 @@ internal static class ToolFiles
         }
     }
 
-    private static (ValueList<string>? Given, ToolScene? File, ToolStep? Trouble) SceneOf(
+    private static (ValueList<string>? Given, ToolContext? File, ToolStep? Trouble) ContextOf(
         ValueList<string>? given, string path)
     {
         var text = TextOf(path);
@@ -81,12 +82,12 @@ internal static class ToolFiles
         }
 
         var self = cib.FindCoordinator()?.Name ?? (cib.Configuration.Nodes.IsEmpty ? "" : cib.Configuration.Nodes[0].Name);
-        var scene = new ToolScene(
+        var context = new ToolContext(
             cib, self, cib.Status.HasQuorum ?? false, Environment.GetEnvironmentVariable("OCF_RESOURCE_INSTANCE"))
         {
             FileText = text,
         };
-        return (given, scene, null);
+        return (given, context, null);
     }
 
     private static string TextOf(string path)
@@ -97,6 +98,6 @@ internal static class ToolFiles
         }
 
         using var stream = path == "-" ? Console.OpenStandardInput() : File.OpenRead(path);
-        return MarkedText.Of(ClusterFileInput.Bounded(stream, path, MostBytes));
+        return BomText.Of(ClusterFileInput.ReadBounded(stream, path, MaxBytes));
     }
 }

@@ -12,7 +12,7 @@ internal abstract record ToolStep
     }
 
     /// <summary>Prints the text and exits with <see cref="Code"/>.</summary>
-    public sealed record Say(string Text) : ToolStep
+    public sealed record Print(string Text) : ToolStep
     {
         /// <summary>The exit status; 0 unless it conveys a result, as with crm_diff.</summary>
         public int Code { get; init; }
@@ -46,7 +46,7 @@ internal abstract record ToolStep
 /// <param name="HasQuorum">True if the node is in an active epoch or has enough votes to form one.</param>
 /// <param name="Resource">The resource instance whose agent is calling the tool; null if the caller is not an
 /// agent.</param>
-internal sealed record ToolScene(Cib Cib, string Node, bool HasQuorum, string? Resource)
+internal sealed record ToolContext(Cib Cib, string Node, bool HasQuorum, string? Resource)
 {
     /// <summary>Returns the built-in agents, whose rules a new configuration must pass before cibadmin sends it to the
     /// cluster. Not needed when the tool works on a file.</summary>
@@ -61,5 +61,5 @@ internal sealed record ToolScene(Cib Cib, string Node, bool HasQuorum, string? R
     public string? FileText { get; init; }
 
     /// <summary>The contents of the input files, such as --xml-file or --xml-pipe; null if there are none.</summary>
-    public ValueList<string>? Given { get; init; }
+    public ValueList<string>? InputTexts { get; init; }
 }

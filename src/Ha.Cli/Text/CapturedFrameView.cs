@@ -29,12 +29,12 @@ internal static class CapturedFrameView
         var isWhole = FrameCodec.TryDecode(frame, link, out parts);
         if (parts.PayloadAt > 0 && parts.SourceAt >= 0)
         {
-            json.WriteString("eth_src", FrameCodec.CardOf(frame[parts.SourceAt..]));
+            json.WriteString("eth_src", FrameCodec.FormatMac(frame[parts.SourceAt..]));
         }
 
         if (parts.PayloadAt > 0 && parts.DestinationAt >= 0)
         {
-            json.WriteString("eth_dst", FrameCodec.CardOf(frame[parts.DestinationAt..]));
+            json.WriteString("eth_dst", FrameCodec.FormatMac(frame[parts.DestinationAt..]));
         }
 
         if (parts.PayloadAt > 0 && parts.Vlan >= 0)
@@ -129,9 +129,9 @@ internal static class CapturedFrameView
     {
         json.WriteString("kind", "arp");
         json.WriteNumber("op", BinaryPrimitives.ReadUInt16BigEndian(arp[6..]));
-        json.WriteString("sha", FrameCodec.CardOf(arp[8..]));
+        json.WriteString("sha", FrameCodec.FormatMac(arp[8..]));
         json.WriteString("spa", VrrpAddress.Read(arp.Slice(14, 4)).ToString());
-        json.WriteString("tha", FrameCodec.CardOf(arp[18..]));
+        json.WriteString("tha", FrameCodec.FormatMac(arp[18..]));
         json.WriteString("tpa", VrrpAddress.Read(arp.Slice(24, 4)).ToString());
         json.WriteBoolean("gratuitous", arp.Slice(14, 4).SequenceEqual(arp.Slice(24, 4)));
     }
@@ -182,7 +182,7 @@ internal static class CapturedFrameView
             json.WriteBoolean("override", (message[4] & 0x20) != 0);
             if (message.Length >= 32 && message[24] == 2 && message[25] == 1)
             {
-                json.WriteString("tlla", FrameCodec.CardOf(message[26..]));
+                json.WriteString("tlla", FrameCodec.FormatMac(message[26..]));
             }
         }
     }

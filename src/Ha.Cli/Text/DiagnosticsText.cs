@@ -30,7 +30,7 @@ internal static class DiagnosticsText
         {
             var source = Path.Combine(folder, item.At.File);
             call.Error.WriteLine(RegularFile.Read(source, HoconDocument.MaxBytes, out var file).Length == 0
-                ? item.Render(MarkedText.Of(file!.Bytes)) : item.ToString());
+                ? item.Render(BomText.Of(file!.Bytes)) : item.ToString());
         }
 
         if (always)

@@ -63,7 +63,7 @@ internal static class FenceText
         var text = new StringBuilder();
         foreach (var record in reply.Records)
         {
-            var took = record.Seconds is { } seconds ? $"after {StatusText.Since(seconds)}" : "under way";
+            var took = record.Seconds is { } seconds ? $"after {StatusText.FormatAge(seconds)}" : "under way";
             var by = record.By.Length == 0 ? "" : $" by {record.By}";
             var device = record.Device.Length == 0 ? "" : $" with {record.Device}";
             var mark = record.State switch { "succeeded" => "✔", "pending" => "…", _ => "✘" };

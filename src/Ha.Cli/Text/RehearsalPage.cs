@@ -43,20 +43,20 @@ internal static class RehearsalPage
         var name = report.Subject.Configuration.ClusterName is { Length: > 0 } own ? own : Path.GetFileName(path);
         html.AppendLine("<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">");
         html.AppendLine("<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">");
-        html.AppendLine($"<title>Rehearsal of {Text(name)}</title><style>{Style}</style></head><body>");
-        html.AppendLine($"<h1>Rehearsal of {Text(name)}</h1>");
+        html.AppendLine($"<title>Rehearsal of {Encode(name)}</title><style>{Style}</style></head><body>");
+        html.AppendLine($"<h1>Rehearsal of {Encode(name)}</h1>");
         var safety = report.Problems.IsEmpty
             ? "Nothing ever ran twice." : "<span class=\"bad\">Something ran twice: a fault of ha.</span>";
         html.AppendLine(string.Create(CultureInfo.InvariantCulture,
-            $"<p class=\"lead\">{Text(path)}: {report.Subject.Hosts.Count} nodes, {report.Subject.Resources.Count} resources, "
+            $"<p class=\"lead\">{Encode(path)}: {report.Subject.Hosts.Count} nodes, {report.Subject.Resources.Count} resources, "
             + $"{report.Outcomes.Count} runs, {report.Hours:0.0} simulated hours. {safety}</p>"));
         foreach (var never in report.NeverRan)
         {
-            html.AppendLine($"<p class=\"lead bad\">{Text(never)} did not run even before any fault.</p>");
+            html.AppendLine($"<p class=\"lead bad\">{Encode(never)} did not run even before any fault.</p>");
         }
 
         Advise(html, report.Advice);
-        html.AppendLine("<h2>Outage by fault</h2>").Append(RehearsalPicture.Bars(report.ByFault));
+        html.AppendLine("<h2>Outage by fault</h2>").Append(RehearsalCharts.Bars(report.ByFault));
         Reasons(html, report.ByFault);
         html.AppendLine("<h2>Outage by resource</h2>");
         Table(html, report.ByResource);
@@ -66,7 +66,7 @@ internal static class RehearsalPage
     }
 
     /// <summary>HTML-encodes untrusted text.</summary>
-    internal static string Text(string text) => WebUtility.HtmlEncode(text);
+    internal static string Encode(string text) => WebUtility.HtmlEncode(text);
 
     private static void Advise(StringBuilder html, ValueList<Advice> advice)
     {
@@ -80,7 +80,7 @@ internal static class RehearsalPage
         html.AppendLine("<ol class=\"advice\">");
         foreach (var item in advice)
         {
-            html.AppendLine($"<li id=\"{Text(item.Code)}\"><b>{Text(item.Text)}.</b><span>{Text(item.Remedy)}.</span></li>");
+            html.AppendLine($"<li id=\"{Encode(item.Code)}\"><b>{Encode(item.Text)}.</b><span>{Encode(item.Remedy)}.</span></li>");
         }
 
         html.AppendLine("</ol>");
@@ -98,7 +98,7 @@ internal static class RehearsalPage
         foreach (var row in lost)
         {
             html.AppendLine(string.Create(CultureInfo.InvariantCulture,
-                $"<tr><td>{Text(row.Name)}</td><td class=\"n bad\">{row.Lost} of {row.Runs}</td><td>{string.Join("<br>", row.Why.Take(4).Select(Text))}</td><td>--seed {row.LostSeed}</td></tr>"));
+                $"<tr><td>{Encode(row.Name)}</td><td class=\"n bad\">{row.Lost} of {row.Runs}</td><td>{string.Join("<br>", row.Why.Take(4).Select(Encode))}</td><td>--seed {row.LostSeed}</td></tr>"));
         }
 
         html.AppendLine("</table>");
@@ -110,7 +110,7 @@ internal static class RehearsalPage
         foreach (var row in rows)
         {
             html.AppendLine(string.Create(CultureInfo.InvariantCulture,
-                $"<tr><td>{Text(row.Name)}</td><td class=\"n\">{row.Runs}</td><td class=\"n\">{Shown(row, row.Median)}</td>"
+                $"<tr><td>{Encode(row.Name)}</td><td class=\"n\">{row.Runs}</td><td class=\"n\">{Shown(row, row.Median)}</td>"
                 + $"<td class=\"n\">{Shown(row, row.Worst)}</td><td class=\"n{(row.Lost > 0 ? " bad" : "")}\">{row.Lost}</td></tr>"));
         }
 
@@ -131,9 +131,9 @@ internal static class RehearsalPage
         {
             var what = pair.Down.IsEmpty
                 ? $"all comes back, after {RehearsalText.Show(pair.Worst)} at worst"
-                : $"<span class=\"bad\">{Text(string.Join(", ", pair.Down))} stay down</span>: {Text(pair.Why)}";
+                : $"<span class=\"bad\">{Encode(string.Join(", ", pair.Down))} stay down</span>: {Encode(pair.Why)}";
             html.AppendLine(string.Create(CultureInfo.InvariantCulture,
-                $"<tr><td>{Text(pair.First)}</td><td>{Text(pair.Second)}</td><td>{what}</td><td>--seed {pair.Seed}</td></tr>"));
+                $"<tr><td>{Encode(pair.First)}</td><td>{Encode(pair.Second)}</td><td>{what}</td><td>--seed {pair.Seed}</td></tr>"));
         }
 
         html.AppendLine("</table>");
@@ -151,10 +151,10 @@ internal static class RehearsalPage
         html.AppendLine("<h2>The worst run</h2>");
         var end = worst.IsRecovered
             ? $"Down for {RehearsalText.Show(worst.Worst)}."
-            : $"<span class=\"bad\">No recovery: {Text(string.Join("; ", worst.Why))}.</span>";
+            : $"<span class=\"bad\">No recovery: {Encode(string.Join("; ", worst.Why))}.</span>";
         html.AppendLine(string.Create(CultureInfo.InvariantCulture,
-            $"<p class=\"lead\">Seed {worst.Schedule.Seed}: {Text(worst.Schedule.Describe())}. {end}</p>"));
-        html.Append(RehearsalPicture.Timeline(report.Subject, run.Spans, run.FaultAt));
-        html.AppendLine($"<details><summary>What happened</summary><pre>{Text(run.Story(120))}</pre></details>");
+            $"<p class=\"lead\">Seed {worst.Schedule.Seed}: {Encode(worst.Schedule.Describe())}. {end}</p>"));
+        html.Append(RehearsalCharts.Timeline(report.Subject, run.Spans, run.FaultAt));
+        html.AppendLine($"<details><summary>What happened</summary><pre>{Encode(run.RenderTimeline(120))}</pre></details>");
     }
 }

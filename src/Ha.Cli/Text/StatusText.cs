@@ -82,7 +82,7 @@ internal static class StatusText
         var name = $"{indent}{(isCollective ? "▾" : Mark(resource.State))} {resource.Id}";
         var on = resource.On.Count == 0 ? "-" : string.Join(",", resource.On.Select(node =>
             resource.PromotedOn.Contains(node) ? $"{node}^" : node));
-        var since = isCollective ? "" : Since(resource.SinceSeconds);
+        var since = isCollective ? "" : FormatAge(resource.SinceSeconds);
         var agent = isCollective ? resource.Kind : resource.Agent;
         var failures = resource.Cause.Length == 0 ? resource.Failures : $"{resource.Failures}  {resource.Cause}   ha why {resource.Id}";
         text.Append($"{name,-NameWidth}  {agent,-22} {resource.State,-11} {on,-12} {since,-8} {failures}".TrimEnd()).Append('\n');
@@ -91,7 +91,7 @@ internal static class StatusText
             text.Append(CultureInfo.InvariantCulture,
                 $"{indent}    on {usage.On}: {usage.Processes} {(usage.Processes == 1 ? "process" : "processes")}, ");
             text.Append(CultureInfo.InvariantCulture,
-                $"{usage.MemoryBytes / 1e6:0.0} MB, {usage.ProcessorSeconds:0.0} s of processor time in {Since((long)usage.AgeSeconds)}\n");
+                $"{usage.MemoryBytes / 1e6:0.0} MB, {usage.ProcessorSeconds:0.0} s of processor time in {FormatAge((long)usage.AgeSeconds)}\n");
         }
 
         foreach (var member in resource.Members)
@@ -101,7 +101,7 @@ internal static class StatusText
     }
 
     /// <summary>Formats a duration in a single unit, such as 22 min, 3 h or 2 d.</summary>
-    public static string Since(long? seconds) => seconds switch
+    public static string FormatAge(long? seconds) => seconds switch
     {
         null => "",
         < 60 => $"{seconds} s",

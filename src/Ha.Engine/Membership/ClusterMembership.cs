@@ -89,11 +89,11 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
         _nodes = nodes;
         _send = send;
         _onMembers = onMembers;
-        BeginAnew();
+        Restart();
     }
 
     /// <inheritdoc/>
-    public void BeginAnew()
+    public void Restart()
     {
         lock (_gate)
         {
@@ -102,7 +102,7 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
     }
 
     /// <summary>Handles a membership message from a peer.</summary>
-    public void Take(LinkMember from, EngineMessage message)
+    public void OnMessage(LinkMember from, EngineMessage message)
     {
         if (Current is not { } started)
         {
@@ -111,24 +111,24 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
 
         switch (message)
         {
-            case EngineMessage.Carried carried:
-                started.Calls.Take(from, carried);
+            case EngineMessage.AkkaFrame carried:
+                started.Calls.Receive(from, carried);
                 break;
-            case EngineMessage.Belongs { Belonging: var belonging } when belonging.Name.Program == from:
-                started.Actor.Tell(new MemberMessage.Heard(belonging));
+            case EngineMessage.JoinAnnouncement { Belonging: var belonging } when belonging.Name.Daemon == from:
+                started.Actor.Tell(new MemberMessage.StatusReceived(belonging));
                 break;
         }
     }
 
     /// <summary>Closes the associations with a daemon that has exited, and forgets its join status.</summary>
-    public void End(LinkMember program)
+    public void OnPeerExited(LinkMember program)
     {
         Current?.Calls.EndAll(program);
         Current?.Actor.Tell(new MemberMessage.Ended(program));
     }
 
     /// <summary>Updates the IDs of the configured nodes.</summary>
-    public void Know(ValueList<uint> nodes)
+    public void SetNodes(ValueList<uint> nodes)
     {
         _nodes = nodes;
         Current?.Actor.Tell(new MemberMessage.Nodes(nodes));
@@ -138,7 +138,7 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
     public void OnMembers(ValueList<LinkMember> members) => _onMembers(members);
 
     /// <inheritdoc/>
-    public void Say(Belonging belonging) => _send(null, new EngineMessage.Belongs(belonging));
+    public void Announce(JoinStatus belonging) => _send(null, new EngineMessage.JoinAnnouncement(belonging));
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -148,7 +148,7 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
             _isStopping = true;
         }
 
-        BeginAnew();
+        Restart();
         await _started;
     }
 
@@ -169,7 +169,7 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
             return null;
         }
 
-        var calls = new MeshCalls(self, (to, message) => _send(to, message));
+        var calls = new AssociationTable(self, (to, message) => _send(to, message));
         // Equivalent to ActorSystem.Create, but skips the App.config lookup, which would load an XML reader that stays
         // in memory.
         var system = new ActorSystemImpl(
@@ -180,5 +180,5 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
             system, calls, system.ActorOf(Props.Create(() => new MemberActor(self, nodes, events)), "members"));
     }
 
-    private sealed record Started(ActorSystem System, MeshCalls Calls, IActorRef Actor);
+    private sealed record Started(ActorSystem System, AssociationTable Calls, IActorRef Actor);
 }

@@ -7,7 +7,7 @@ namespace Ha.Engine.Membership;
 /// <param name="Name">The daemon's member name.</param>
 /// <param name="Founder">The member that founded the daemon's Akka cluster, which identifies that cluster; null if it
 /// has not joined one.</param>
-public sealed record Belonging(MemberName Name, MemberName? Founder);
+public sealed record JoinStatus(MemberName Name, MemberName? Founder);
 
 /// <summary>The next step of a daemon toward sharing one Akka cluster with its peers.</summary>
 internal enum JoinStep
@@ -35,31 +35,32 @@ internal static class JoinChecks
     /// <param name="self">This daemon's status.</param>
     /// <param name="others">The statuses received from peers, one per node.</param>
     /// <returns>The step, and the peer to join through.</returns>
-    public static (JoinStep Step, Belonging? Whom) Choose(Belonging self, IReadOnlyCollection<Belonging> others)
+    public static (JoinStep Step, JoinStatus? Whom) Choose(JoinStatus self, IReadOnlyCollection<JoinStatus> others)
     {
         var best = others.Append(self).Where(other => other.Founder is not null).GroupBy(other => other.Founder!.Value)
-            .OrderByDescending(cluster => cluster.Count()).ThenBy(cluster => cluster.Key.Program)
+            .OrderByDescending(cluster => cluster.Count()).ThenBy(cluster => cluster.Key.Daemon)
             .ThenBy(cluster => cluster.Key.Start).FirstOrDefault();
         return best switch
         {
-            null when others.Count == 0 || others.Any(other => other.Name.Program.CompareTo(self.Name.Program) < 0) =>
+            null when others.Count == 0 || others.Any(other => other.Name.Daemon.CompareTo(self.Name.Daemon) < 0) =>
                 (JoinStep.Wait, null),
             null => (JoinStep.Found, null),
-            _ when self.Founder is null => (JoinStep.Join, best.MinBy(other => other.Name.Program)),
+            _ when self.Founder is null => (JoinStep.Join, best.MinBy(other => other.Name.Daemon)),
             _ => (best.Key == self.Founder ? JoinStep.Wait : JoinStep.BeginAnew, null),
         };
     }
 
     /// <summary>Returns true if a peer reports being in this daemon's Akka cluster but is missing from the local member
     /// list.</summary>
-    public static bool Misses(Belonging self, IEnumerable<Belonging> others, ValueList<LinkMember> members) =>
+    public static bool HasUnknownMember(
+        JoinStatus self, IEnumerable<JoinStatus> others, ValueList<LinkMember> members) =>
         self.Founder is not null
-        && others.Any(other => other.Founder == self.Founder && !members.Contains(other.Name.Program));
+        && others.Any(other => other.Founder == self.Founder && !members.Contains(other.Name.Daemon));
 
     /// <summary>Returns true if a member is stale: its node has restarted under another member name or was removed from
     /// the node list.</summary>
-    public static bool IsOver(
-        MemberName member, Belonging self, IEnumerable<Belonging> others, ValueList<uint> nodes) =>
-        member != self.Name && (!nodes.Contains(member.Program.NodeId)
-            || others.Any(other => other.Name.Program.NodeId == member.Program.NodeId && other.Name != member));
+    public static bool IsStale(
+        MemberName member, JoinStatus self, IEnumerable<JoinStatus> others, ValueList<uint> nodes) =>
+        member != self.Name && (!nodes.Contains(member.Daemon.NodeId)
+            || others.Any(other => other.Name.Daemon.NodeId == member.Daemon.NodeId && other.Name != member));
 }

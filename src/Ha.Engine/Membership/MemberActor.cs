@@ -15,7 +15,7 @@ internal abstract record MemberMessage
     }
 
     /// <summary>A peer announced its join status.</summary>
-    public sealed record Heard(Belonging Belonging) : MemberMessage;
+    public sealed record StatusReceived(JoinStatus Belonging) : MemberMessage;
 
     /// <summary>A peer's daemon has exited.</summary>
     public sealed record Ended(LinkMember Program) : MemberMessage;
@@ -24,7 +24,7 @@ internal abstract record MemberMessage
     public sealed record Nodes(ValueList<uint> Numbers) : MemberMessage;
 
     /// <summary>A timer tick.</summary>
-    internal sealed record Look : MemberMessage;
+    internal sealed record ReconcileTick : MemberMessage;
 }
 
 /// <summary>The callbacks through which <see cref="MemberActor"/> reports to its owner.</summary>
@@ -34,10 +34,10 @@ internal interface IMemberEvents
     void OnMembers(ValueList<LinkMember> members);
 
     /// <summary>Broadcasts this daemon's join status to its peers.</summary>
-    void Say(Belonging belonging);
+    void Announce(JoinStatus belonging);
 
     /// <summary>Restarts the membership's actor system, because the current one cannot join.</summary>
-    void BeginAnew();
+    void Restart();
 }
 
 /// <summary>Joins Akka.Cluster and reports its members. It does not detect failures; the engine's heartbeats do that
@@ -54,18 +54,18 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
     // How long a peer may be missing from the member list before this daemon restarts its membership. The admitting
     // member normally gossips a join within half a second. If it exits first, the news never arrives, because Akka
     // accepts gossip only from known members.
-    private static readonly TimeSpan s_newsTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan s_gossipTimeout = TimeSpan.FromSeconds(3);
 
-    private readonly SortedDictionary<uint, Belonging> _others = [];
+    private readonly SortedDictionary<uint, JoinStatus> _others = [];
     private readonly MemberName _self;
     private readonly IMemberEvents _events;
     private readonly Cluster _cluster;
     private ValueList<uint> _nodes;
     private ValueList<LinkMember> _members = [];
-    private Belonging? _asked;
+    private JoinStatus? _asked;
     private TimeSpan _askedAt;
     private MemberName? _founder;
-    private TimeSpan _saidAt;
+    private TimeSpan _announcedAt;
     private TimeSpan? _missesSince;
     private bool _isOver;
 
@@ -80,7 +80,7 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private Belonging Own => new(_self, _founder);
+    private JoinStatus Own => new(_self, _founder);
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
@@ -90,7 +90,7 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
         _cluster.Subscribe(
             Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent));
         Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
-        Say();
+        Announce();
         Wake(s_busy);
     }
 
@@ -99,19 +99,19 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case MemberMessage.Heard heard:
-                var isNew = !_others.TryGetValue(heard.Belonging.Name.Program.NodeId, out var before)
+            case MemberMessage.StatusReceived heard:
+                var isNew = !_others.TryGetValue(heard.Belonging.Name.Daemon.NodeId, out var before)
                     || before.Name != heard.Belonging.Name;
-                _others[heard.Belonging.Name.Program.NodeId] = heard.Belonging;
+                _others[heard.Belonging.Name.Daemon.NodeId] = heard.Belonging;
                 if (isNew)
                 {
                     // The new peer may not have this daemon's status yet.
-                    Say();
+                    Announce();
                 }
 
                 break;
             case MemberMessage.Ended ended:
-                if (_others.GetValueOrDefault(ended.Program.NodeId)?.Name.Program == ended.Program)
+                if (_others.GetValueOrDefault(ended.Program.NodeId)?.Name.Daemon == ended.Program)
                 {
                     _others.Remove(ended.Program.NodeId);
                 }
@@ -122,19 +122,19 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
                 _others.Keys.Where(node => !_nodes.Contains(node)).ToList().ForEach(node => _others.Remove(node));
                 break;
             case ThisActorSystemQuarantinedEvent:
-                BeginAnew();
+                Restart();
                 return;
-            case MemberMessage.Look or ClusterEvent.IMemberEvent:
+            case MemberMessage.ReconcileTick or ClusterEvent.IMemberEvent:
                 break;
             default:
                 Unhandled(message);
                 return;
         }
 
-        Look();
+        Reconcile();
     }
 
-    private void Look()
+    private void Reconcile()
     {
         if (_isOver)
         {
@@ -146,25 +146,25 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
         if (_cluster.IsTerminated || (_founder is not null && !isIn))
         {
             // The other members removed this daemon from the Akka cluster.
-            BeginAnew();
+            Restart();
             return;
         }
 
         var before = _founder;
         _founder ??= isIn ? _asked?.Founder : null;
-        Clear(state);
-        Tell(state);
-        _missesSince = JoinChecks.Misses(Own, _others.Values, _members) ? _missesSince ?? Now : null;
-        if (Now - _missesSince > s_newsTimeout)
+        DownStaleMembers(state);
+        PublishMembers(state);
+        _missesSince = JoinChecks.HasUnknownMember(Own, _others.Values, _members) ? _missesSince ?? Now : null;
+        if (Now - _missesSince > s_gossipTimeout)
         {
-            BeginAnew();
+            Restart();
             return;
         }
 
         Join();
-        if (_founder != before || (_members.Count < _nodes.Count && Now - _saidAt >= s_calm))
+        if (_founder != before || (_members.Count < _nodes.Count && Now - _announcedAt >= s_calm))
         {
-            Say();
+            Announce();
         }
 
         Wake(_members.Count == _nodes.Count ? s_calm : s_busy);
@@ -173,10 +173,10 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
     private static bool IsIn(Member member) =>
         member.Status is MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up;
 
-    private void Say()
+    private void Announce()
     {
-        _saidAt = Now;
-        _events.Say(Own);
+        _announcedAt = Now;
+        _events.Announce(Own);
     }
 
     private void Join()
@@ -190,10 +190,10 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
         switch (step)
         {
             case JoinStep.Found:
-                whom = new Belonging(_self, _self);
+                whom = new JoinStatus(_self, _self);
                 break;
             case JoinStep.BeginAnew:
-                BeginAnew();
+                Restart();
                 return;
             case JoinStep.Wait:
                 return;
@@ -204,21 +204,21 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
     }
 
     // Downs stale members. Otherwise Akka would wait for them forever to reach gossip convergence.
-    private void Clear(ClusterEvent.CurrentClusterState state)
+    private void DownStaleMembers(ClusterEvent.CurrentClusterState state)
     {
         foreach (var member in state.Members.Where(IsIn))
         {
-            if (MemberName.Of(member.Address) is { } name && JoinChecks.IsOver(name, Own, _others.Values, _nodes))
+            if (MemberName.Of(member.Address) is { } name && JoinChecks.IsStale(name, Own, _others.Values, _nodes))
             {
                 _cluster.Down(member.Address);
             }
         }
     }
 
-    private void Tell(ClusterEvent.CurrentClusterState state)
+    private void PublishMembers(ClusterEvent.CurrentClusterState state)
     {
         var members = state.Members.Where(IsIn)
-            .Select(member => MemberName.Of(member.Address)?.Program).OfType<LinkMember>().Distinct().Order()
+            .Select(member => MemberName.Of(member.Address)?.Daemon).OfType<LinkMember>().Distinct().Order()
             .ToValueList();
         if (members != _members)
         {
@@ -227,15 +227,15 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
         }
     }
 
-    private void BeginAnew()
+    private void Restart()
     {
         if (!_isOver)
         {
             _isOver = true;
-            _events.BeginAnew();
+            _events.Restart();
         }
     }
 
     private void Wake(TimeSpan delay) =>
-        Timers.After(nameof(MemberMessage.Look), new MemberMessage.Look(), delay);
+        Timers.After(nameof(MemberMessage.ReconcileTick), new MemberMessage.ReconcileTick(), delay);
 }

@@ -6,9 +6,9 @@ namespace Ha.Engine.Membership;
 
 /// <summary>A daemon's identity in Akka.Cluster. It changes each time the daemon restarts or rejoins, because Akka
 /// rejects a join from the address of an existing member.</summary>
-/// <param name="Program">The daemon.</param>
+/// <param name="Daemon">The daemon.</param>
 /// <param name="Start">The number of times that the daemon has started its membership, from 1.</param>
-public readonly record struct MemberName(LinkMember Program, uint Start)
+public readonly record struct MemberName(LinkMember Daemon, uint Start)
 {
     private const string Host = "n";
 
@@ -17,7 +17,7 @@ public readonly record struct MemberName(LinkMember Program, uint Start)
     /// <param name="protocol">The protocol name in Akka addresses.</param>
     internal Address AddressBy(string protocol) => new(
         protocol, ClusterMembership.SystemName,
-        string.Create(CultureInfo.InvariantCulture, $"{Host}{Program.NodeId}-{Program.ProcessId}"), (int)Start);
+        string.Create(CultureInfo.InvariantCulture, $"{Host}{Daemon.NodeId}-{Daemon.ProcessId}"), (int)Start);
 
     /// <summary>Parses an Akka address.</summary>
     /// <returns>Null if the address is not a member address.</returns>

@@ -7,7 +7,7 @@ namespace Ha.Engine.Membership;
 /// <param name="Caller">The member that opened the association.</param>
 /// <param name="Called">The member that accepted it.</param>
 /// <param name="Count">The caller's sequence number for the association.</param>
-public readonly record struct Call(MemberName Caller, MemberName Called, long Count);
+public readonly record struct AssociationId(MemberName Caller, MemberName Called, long Count);
 
 /// <summary>One end of an Akka association over the mesh. Messages can be lost when the underlying connections break;
 /// the association then closes, and Akka opens a new one.</summary>
@@ -15,17 +15,17 @@ internal sealed class MeshAssociation : AssociationHandle
 {
     /// <summary>The maximum number of messages buffered until Akka registers its reader, which it normally does at
     /// once.</summary>
-    private const int MostEarly = 256;
+    private const int MaxBuffered = 256;
 
     private readonly Lock _gate = new();
     private readonly Queue<IHandleEvent> _early = new();
-    private readonly MeshCalls _calls;
-    private readonly Call _call;
+    private readonly AssociationTable _calls;
+    private readonly AssociationId _call;
     private IHandleEventListener? _reader;
     private long _sent;
     private long _taken;
 
-    public MeshAssociation(MeshCalls calls, Call call, bool isCaller, string protocol)
+    public MeshAssociation(AssociationTable calls, AssociationId call, bool isCaller, string protocol)
         : base(
             (isCaller ? call.Caller : call.Called).AddressBy(protocol),
             (isCaller ? call.Called : call.Caller).AddressBy(protocol))
@@ -53,27 +53,27 @@ internal sealed class MeshAssociation : AssociationHandle
 
     /// <summary>Passes a received payload to Akka.</summary>
     /// <returns>False if an earlier payload was lost or the buffer is full.</returns>
-    public bool Take(long number, ReadOnlyMemory<byte> bytes)
+    public bool Receive(long number, ReadOnlyMemory<byte> bytes)
     {
         lock (_gate)
         {
-            if (number != _taken + 1 || _early.Count == MostEarly)
+            if (number != _taken + 1 || _early.Count == MaxBuffered)
             {
                 return false;
             }
 
             _taken = number;
-            Tell(new InboundPayload(UnsafeByteOperations.UnsafeWrap(bytes)));
+            Notify(new InboundPayload(UnsafeByteOperations.UnsafeWrap(bytes)));
             return true;
         }
     }
 
     /// <summary>Notifies Akka that the association has closed.</summary>
-    public void Over()
+    public void NotifyClosed()
     {
         lock (_gate)
         {
-            Tell(new Disassociated(DisassociateInfo.Unknown));
+            Notify(new Disassociated(DisassociateInfo.Unknown));
         }
     }
 
@@ -89,7 +89,7 @@ internal sealed class MeshAssociation : AssociationHandle
         }
     }
 
-    private void Tell(IHandleEvent happened)
+    private void Notify(IHandleEvent happened)
     {
         if (_reader is null)
         {

@@ -14,7 +14,7 @@ public sealed class MeshTransport : Akka.Remote.Transport.Transport
     // The engine's message size limit, minus room for headers.
     private const int LargestPayload = 60_000;
 
-    private readonly MeshCalls _calls;
+    private readonly AssociationTable _calls;
 
     /// <summary>The constructor that Akka calls by reflection.</summary>
     public MeshTransport(ActorSystem system, Config config)
@@ -23,7 +23,7 @@ public sealed class MeshTransport : Akka.Remote.Transport.Transport
         Config = config;
         SchemeIdentifier = Protocol;
         MaximumPayloadBytes = LargestPayload;
-        _calls = system.Settings.Setup.Get<MeshCalls>().Value;
+        _calls = system.Settings.Setup.Get<AssociationTable>().Value;
     }
 
     /// <inheritdoc/>

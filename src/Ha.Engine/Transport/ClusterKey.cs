@@ -14,7 +14,7 @@ public sealed class ClusterKey : IDisposable
 
     /// <summary>The maximum number of keys. During key rotation there are two: the first is presented to peers, and
     /// both are accepted.</summary>
-    public const int MostKeys = 2;
+    public const int MaxKeys = 2;
 
     private static readonly DateTimeOffset s_from = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
     private static readonly DateTimeOffset s_until = new(9999, 1, 1, 0, 0, 0, TimeSpan.Zero);
@@ -35,7 +35,7 @@ public sealed class ClusterKey : IDisposable
     public byte[] PublicKey => _accepted[0];
 
     /// <summary>Generates a new random secret.</summary>
-    public static byte[] Draw()
+    public static byte[] Generate()
     {
         // About one random value in 2^32 is too large for the curve, so retry until one is valid.
         while (true)
@@ -96,7 +96,7 @@ public sealed class ClusterKey : IDisposable
         error = secrets.Count switch
         {
             0 => "there is no key in it; copy the file from another node as it is",
-            > MostKeys => $"there are {secrets.Count} keys in it; {MostKeys} at most are taken, while one follows another",
+            > MaxKeys => $"there are {secrets.Count} keys in it; {MaxKeys} at most are taken, while one follows another",
             _ => "",
         };
         if (error.Length > 0)

@@ -40,7 +40,7 @@ public static class EngineCodec
 
                 writer.Flag(hello.IsLeaving);
                 break;
-            case EngineMessage.Say say:
+            case EngineMessage.OrderRequest say:
                 Write(writer.Kind(SayKind), say.Ring);
                 writer.Number(say.Number).Bytes(say.Bytes);
                 break;
@@ -48,7 +48,7 @@ public static class EngineCodec
                 writer.Kind(NodesKind).Number(list.Revision).Number(list.Port).Number(list.Heartbeat.Ticks)
                     .Number(list.LostAfter.Ticks).Number(list.LastId).List(list.Nodes, Write);
                 break;
-            case EngineMessage.Belongs { Belonging: var belonging }:
+            case EngineMessage.JoinAnnouncement { Belonging: var belonging }:
                 Write(writer.Kind(BelongsKind), belonging.Name);
                 writer.Flag(belonging.Founder is not null);
                 if (belonging.Founder is { } founder)
@@ -57,7 +57,7 @@ public static class EngineCodec
                 }
 
                 break;
-            case EngineMessage.Carried carried:
+            case EngineMessage.AkkaFrame carried:
                 Write(writer.Kind(CarriedKind), carried.Call.Caller);
                 Write(writer, carried.Call.Called);
                 writer.Number(carried.Call.Count).Number(carried.Number).Bytes(carried.Bytes);
@@ -80,14 +80,15 @@ public static class EngineCodec
         message = reader.Kind() switch
         {
             HelloKind => ReadHello(ref reader),
-            SayKind => new EngineMessage.Say(ReadRing(ref reader) ?? default, reader.Number(), reader.Bytes()),
+            SayKind => new EngineMessage.OrderRequest(ReadRing(ref reader) ?? default, reader.Number(), reader.Bytes()),
             OrderKind => new EngineMessage.Order(
                 ReadRing(ref reader) ?? default, reader.Number(), ReadMember(ref reader), reader.Bytes()),
             NodesKind => new EngineMessage.Nodes(ReadNodes(ref reader)),
-            BelongsKind => new EngineMessage.Belongs(
-                new Belonging(ReadName(ref reader), reader.Flag() ? ReadName(ref reader) : null)),
-            CarriedKind => new EngineMessage.Carried(
-                new Call(ReadName(ref reader), ReadName(ref reader), reader.Number()), reader.Number(), reader.Bytes()),
+            BelongsKind => new EngineMessage.JoinAnnouncement(
+                new JoinStatus(ReadName(ref reader), reader.Flag() ? ReadName(ref reader) : null)),
+            CarriedKind => new EngineMessage.AkkaFrame(
+                new AssociationId(ReadName(ref reader), ReadName(ref reader), reader.Number()), reader.Number(),
+                reader.Bytes()),
             _ => null,
         };
         reader.End();
@@ -124,7 +125,7 @@ public static class EngineCodec
             LastId = reader.Node(),
             Nodes = reader.List(ReadEngineNode),
         };
-        if (NodeListChecks.Mistake(list) is { Length: > 0 } mistake)
+        if (NodeListChecks.FirstError(list) is { Length: > 0 } mistake)
         {
             reader.Fail(mistake);
         }
@@ -163,7 +164,7 @@ public static class EngineCodec
 
     private static void Write(WireWriter writer, MemberName name)
     {
-        Write(writer, name.Program);
+        Write(writer, name.Daemon);
         writer.Number(name.Start);
     }
 

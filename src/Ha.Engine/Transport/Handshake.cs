@@ -46,8 +46,8 @@ internal static class Handshake
         SslStream stream, ClusterKey key, LinkMember self, uint wanted, CancellationToken cancel)
     {
         await Secure(stream, key.Context, key.IsOurs, cancel);
-        await stream.WriteAsync(Greeting(self, wanted), cancel);
-        var (peer, _) = await ReadGreeting(stream, cancel);
+        await stream.WriteAsync(EncodeIdentity(self, wanted), cancel);
+        var (peer, _) = await ReadIdentity(stream, cancel);
         return peer.NodeId == wanted ? peer
             : throw new InvalidDataException($"node {peer.NodeId} answers there, and not node {wanted}");
     }
@@ -110,24 +110,24 @@ internal static class Handshake
     /// <returns>The daemon that connected.</returns>
     public static async Task<LinkMember> Accept(SslStream stream, LinkMember self, CancellationToken cancel)
     {
-        var (peer, wanted) = await ReadGreeting(stream, cancel);
-        await stream.WriteAsync(Greeting(self, peer.NodeId), cancel);
+        var (peer, wanted) = await ReadIdentity(stream, cancel);
+        await stream.WriteAsync(EncodeIdentity(self, peer.NodeId), cancel);
         return wanted == self.NodeId ? peer
             : throw new InvalidDataException($"node {peer.NodeId} looks for node {wanted} here, and this is node {self.NodeId}");
     }
 
     /// <summary>Returns true if the peer's kernel refused, reset or closed the connection, which proves that its host
     /// is up.</summary>
-    public static bool IsKernelsWord(Exception fault) => fault switch
+    public static bool IsClosedByPeer(Exception fault) => fault switch
     {
         SocketException socket => socket.SocketErrorCode is SocketError.ConnectionRefused
             or SocketError.ConnectionReset or SocketError.Shutdown,
         EndOfStreamException => true,
-        IOException { InnerException: { } inner } => IsKernelsWord(inner),
+        IOException { InnerException: { } inner } => IsClosedByPeer(inner),
         _ => false,
     };
 
-    private static byte[] Greeting(LinkMember self, uint wanted)
+    private static byte[] EncodeIdentity(LinkMember self, uint wanted)
     {
         var bytes = new byte[Bytes];
         BinaryPrimitives.WriteUInt32BigEndian(bytes, Magic);
@@ -137,7 +137,7 @@ internal static class Handshake
         return bytes;
     }
 
-    private static async Task<(LinkMember Peer, uint Wanted)> ReadGreeting(SslStream stream, CancellationToken cancel)
+    private static async Task<(LinkMember Peer, uint Wanted)> ReadIdentity(SslStream stream, CancellationToken cancel)
     {
         var bytes = new byte[Bytes];
         await stream.ReadExactlyAsync(bytes, cancel);

@@ -11,8 +11,8 @@ namespace Ha.Engine.Transport;
 /// <param name="Node">The name of the joining node.</param>
 /// <param name="Secret">A private key whose public key the inviting node has stored.</param>
 /// <param name="Fingerprint">The fingerprint of the cluster's public key.</param>
-/// <param name="Doors">The endpoints to connect to.</param>
-public sealed record JoinToken(string Node, byte[] Secret, byte[] Fingerprint, ValueList<IPEndPoint> Doors)
+/// <param name="Endpoints">The endpoints to connect to.</param>
+public sealed record JoinToken(string Node, byte[] Secret, byte[] Fingerprint, ValueList<IPEndPoint> Endpoints)
 {
     // The token format version. Increase it when older releases must reject new tokens.
     private const byte Version = 1;
@@ -25,7 +25,7 @@ public sealed record JoinToken(string Node, byte[] Secret, byte[] Fingerprint, V
     public override string ToString()
     {
         var writer = new WireWriter().Kind(Version).Text(Node).Bytes(Secret).Bytes(Fingerprint)
-            .List(Doors, (to, door) => to.Text(door.ToString()));
+            .List(Endpoints, (to, door) => to.Text(door.ToString()));
         return Base64Url.EncodeToString(writer.Written);
     }
 
@@ -43,13 +43,13 @@ public sealed record JoinToken(string Node, byte[] Secret, byte[] Fingerprint, V
         var reader = new WireReader(Base64Url.DecodeFromChars(letters));
         var isKnown = reader.Kind() == Version;
         var token = new JoinToken(
-            reader.Text(), reader.Bytes().ToArray(), reader.Bytes().ToArray(), reader.List(ReadDoor));
+            reader.Text(), reader.Bytes().ToArray(), reader.Bytes().ToArray(), reader.List(ReadEndpoint));
         reader.End();
-        return isKnown && reader.Error.Length == 0 && !token.Doors.IsEmpty && token.Node.Length > 0
+        return isKnown && reader.Error.Length == 0 && !token.Endpoints.IsEmpty && token.Node.Length > 0
             && token.Fingerprint.Length == FingerprintBytes && token.Secret.Length == ClusterKey.Bytes ? token : null;
     }
 
-    private static IPEndPoint ReadDoor(ref WireReader reader)
+    private static IPEndPoint ReadEndpoint(ref WireReader reader)
     {
         if (!IPEndPoint.TryParse(reader.Text(), out var door))
         {
@@ -63,7 +63,7 @@ public sealed record JoinToken(string Node, byte[] Secret, byte[] Fingerprint, V
 /// <summary>The data that a joining host receives.</summary>
 /// <param name="Nodes">The node list.</param>
 /// <param name="Key">The contents of the cluster key file.</param>
-public sealed record JoinGift(NodeList Nodes, string Key);
+public sealed record JoinData(NodeList Nodes, string Key);
 
 /// <summary>The join tokens that this node has issued and that have not been used yet.</summary>
 public interface IInvitations
@@ -72,7 +72,7 @@ public interface IInvitations
     bool IsInvited(byte[] publicKey);
 
     /// <summary>Returns the data for a joining host, or null if it cannot be read.</summary>
-    JoinGift? Gift();
+    JoinData? ReadJoinData();
 
     /// <summary>Invalidates a join token after the host has saved the join data.</summary>
     void Accepted(byte[] publicKey);

@@ -29,11 +29,11 @@ internal interface IMeshEvents
 
     /// <summary>Reports that the kernel of a node's host responded. If <paramref name="isEmpty"/> is true, no daemon is
     /// running there.</summary>
-    void OnAnswer(uint node, bool isEmpty);
+    void OnHostAnswered(uint node, bool isEmpty);
 
     /// <summary>Reports that a daemon has exited: its host closed its last connection.</summary>
-    void OnEnded(LinkMember program);
+    void OnPeerExited(LinkMember program);
 
     /// <summary>Reports a warning for the administrator.</summary>
-    void OnTrouble(string text);
+    void OnWarning(string text);
 }

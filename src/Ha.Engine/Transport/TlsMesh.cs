@@ -7,10 +7,10 @@ namespace Ha.Engine.Transport;
 internal sealed class TlsMesh : IAsyncDisposable
 {
     private readonly CancellationTokenSource _ended = new();
-    private readonly Dictionary<uint, Called> _lanes = [];
-    private readonly HashSet<uint> _asked = [];
-    private readonly ProgramRegister _programs;
-    private readonly Doorway _doorway;
+    private readonly Dictionary<uint, Outbound> _lanes = [];
+    private readonly HashSet<uint> _probing = [];
+    private readonly ConnectedPeers _programs;
+    private readonly PeerListener _doorway;
     private readonly List<Task> _running = [];
     private readonly IMeshEvents _events;
     private MeshSettings _settings;
@@ -19,10 +19,10 @@ internal sealed class TlsMesh : IAsyncDisposable
     {
         _settings = settings;
         _events = events;
-        _programs = new ProgramRegister(events);
-        _doorway = new Doorway(settings, _programs, events)
+        _programs = new ConnectedPeers(events);
+        _doorway = new PeerListener(settings, _programs, events)
         {
-            Called = node => LaneOf(node)?.Wake(),
+            OnPeerConnected = node => ConnectionOf(node)?.Wake(),
         };
     }
 
@@ -35,9 +35,9 @@ internal sealed class TlsMesh : IAsyncDisposable
 
     /// <summary>The message for a daemon that has the cluster key but is not in the node list; null to send
     /// nothing.</summary>
-    public byte[]? Farewell
+    public byte[]? RemovalNotice
     {
-        set => _doorway.Farewell = value;
+        set => _doorway.RemovalNotice = value;
     }
 
     /// <summary>Applies a new node list: connects to new or readdressed nodes and disconnects from removed
@@ -45,7 +45,7 @@ internal sealed class TlsMesh : IAsyncDisposable
     public void Change(MeshSettings settings)
     {
         _settings = settings;
-        _doorway.Know(settings.Peers);
+        _doorway.SetPeers(settings.Peers);
         _doorway.Open(settings.Listen, _ended.Token);
         lock (_lanes)
         {
@@ -61,8 +61,8 @@ internal sealed class TlsMesh : IAsyncDisposable
 
             foreach (var peer in settings.Peers.Where(peer => !_lanes.ContainsKey(peer.Node)))
             {
-                var called = new Called(
-                    peer, new Lane(settings, peer, _programs, _events, numbers.GetValueOrDefault(peer.Node)),
+                var called = new Outbound(
+                    peer, new PeerConnection(settings, peer, _programs, _events, numbers.GetValueOrDefault(peer.Node)),
                     CancellationTokenSource.CreateLinkedTokenSource(_ended.Token));
                 _lanes.Add(peer.Node, called);
                 _running.Add(called.Lane.Run(called.End.Token));
@@ -73,31 +73,31 @@ internal sealed class TlsMesh : IAsyncDisposable
     /// <summary>Sends a message to a node. The caller supplies the bytes, so that a broadcast is encoded only
     /// once.</summary>
     /// <returns>False if there is no connection.</returns>
-    public bool Send(uint node, EngineMessage message, byte[] bytes) => LaneOf(node)?.Send(bytes, message switch
+    public bool Send(uint node, EngineMessage message, byte[] bytes) => ConnectionOf(node)?.Send(bytes, message switch
     {
-        EngineMessage.Belongs => Standing.Belongs,
-        EngineMessage.Hello => Standing.Hello,
-        EngineMessage.Nodes => Standing.Nodes,
-        _ => Standing.None,
+        EngineMessage.JoinAnnouncement => RetainedKind.Belongs,
+        EngineMessage.Hello => RetainedKind.Hello,
+        EngineMessage.Nodes => RetainedKind.Nodes,
+        _ => RetainedKind.None,
     }) is true;
 
     /// <summary>Probes whether the kernel of a node's host responds, unless a probe is already running.</summary>
-    public void Ask(uint node)
+    public void ProbeHost(uint node)
     {
-        if (LaneOf(node) is not { } lane)
+        if (ConnectionOf(node) is not { } lane)
         {
             return;
         }
 
-        lock (_asked)
+        lock (_probing)
         {
-            if (!_asked.Add(node))
+            if (!_probing.Add(node))
             {
                 return;
             }
         }
 
-        _ = Ask(node, lane);
+        _ = ProbeHost(node, lane);
     }
 
     /// <inheritdoc/>
@@ -109,7 +109,7 @@ internal sealed class TlsMesh : IAsyncDisposable
         _ended.Dispose();
     }
 
-    private Lane? LaneOf(uint node)
+    private PeerConnection? ConnectionOf(uint node)
     {
         lock (_lanes)
         {
@@ -117,14 +117,14 @@ internal sealed class TlsMesh : IAsyncDisposable
         }
     }
 
-    private async Task Ask(uint node, Lane lane)
+    private async Task ProbeHost(uint node, PeerConnection lane)
     {
-        await lane.Ask(_ended.Token);
-        lock (_asked)
+        await lane.ProbeHost(_ended.Token);
+        lock (_probing)
         {
-            _asked.Remove(node);
+            _probing.Remove(node);
         }
     }
 
-    private sealed record Called(MeshPeer Peer, Lane Lane, CancellationTokenSource End);
+    private sealed record Outbound(MeshPeer Peer, PeerConnection Lane, CancellationTokenSource End);
 }

@@ -33,7 +33,7 @@ public abstract record EngineMessage
     {
         /// <summary>Returns true if another heartbeat has the same contents, ignoring the counters and the view that
         /// they refer to.</summary>
-        internal bool SaysSameAs(Hello other) =>
+        internal bool HasSameContent(Hello other) =>
             Sender == other.Sender && Broken == other.Broken && IsLeaving == other.IsLeaving
             && Led?.Ring == other.Led?.Ring && Heard == other.Heard && Mutual == other.Mutual && Alive == other.Alive;
     }
@@ -42,20 +42,20 @@ public abstract record EngineMessage
     public sealed record Nodes(NodeList List) : EngineMessage;
 
     /// <summary>The sender's Akka.Cluster join status.</summary>
-    public sealed record Belongs(Belonging Belonging) : EngineMessage;
+    public sealed record JoinAnnouncement(JoinStatus Belonging) : EngineMessage;
 
     /// <summary>A frame of an Akka association.</summary>
     /// <param name="Call">The association.</param>
     /// <param name="Number">The sequence number in this direction, from 1. Zero opens the association, and a negative
     /// number closes it.</param>
     /// <param name="Bytes">Akka's payload.</param>
-    public sealed record Carried(Call Call, long Number, ReadOnlyMemory<byte> Bytes) : EngineMessage;
+    public sealed record AkkaFrame(AssociationId Call, long Number, ReadOnlyMemory<byte> Bytes) : EngineMessage;
 
     /// <summary>Submits a member's multicast to the view's leader for ordering.</summary>
     /// <param name="Ring">The ID of the view.</param>
     /// <param name="Number">The member's sequence number in this view, from 1.</param>
     /// <param name="Bytes">The payload.</param>
-    public sealed record Say(RingId Ring, long Number, ReadOnlyMemory<byte> Bytes) : EngineMessage;
+    public sealed record OrderRequest(RingId Ring, long Number, ReadOnlyMemory<byte> Bytes) : EngineMessage;
 
     /// <summary>An ordered multicast, which the view's leader sends to each member.</summary>
     /// <param name="Ring">The ID of the view.</param>

@@ -47,7 +47,7 @@ internal static class LeaderChecks
     public static ValueList<uint> HostsOf(ViewState state)
     {
         var hosts = new SortedSet<uint>(state.Mutual.Select(member => member.NodeId));
-        hosts.UnionWith(AliveBeside(state));
+        hosts.UnionWith(OtherLiveHosts(state));
         foreach (var peer in state.Peers.Values.Where(state.IsMutual))
         {
             hosts.UnionWith(peer.Hello.Mutual.Select(member => member.NodeId));
@@ -59,7 +59,7 @@ internal static class LeaderChecks
 
     /// <summary>Returns the hosts that are up apart from the two-way contacts: their kernel responds, or traffic flows
     /// in both directions to a daemon that is not yet such a contact.</summary>
-    public static ValueList<uint> AliveBeside(ViewState state) => state.Alive.Keys
+    public static ValueList<uint> OtherLiveHosts(ViewState state) => state.Alive.Keys
         .Concat(state.Peers.Where(peer => !state.IsMutual(peer.Value)
             && (peer.Value.Hello.Heard.Contains(state.Self) || peer.Value.Hello.Alive.Contains(state.Self.NodeId)))
             .Select(peer => peer.Key))

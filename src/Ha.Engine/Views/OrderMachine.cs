@@ -21,23 +21,24 @@ internal static class OrderMachine
 {
     /// <summary>The maximum number of messages buffered for views that are not installed yet. If more arrive, they are
     /// dropped and that view breaks once it is installed.</summary>
-    private const int MostEarly = 256;
+    private const int MaxBuffered = 256;
 
     public static ViewState OnMulticast(ViewState state, ReadOnlyMemory<byte> bytes, List<ViewEffect> effects)
     {
         Must.Hold(state.CanSend);
         if (state.IsLeading)
         {
-            return Give(state, state.Self, bytes, effects);
+            return AssignPosition(state, state.Self, bytes, effects);
         }
 
-        var (ring, said) = (state.View!.Ring, state.Said + 1);
-        effects.Add(new ViewEffect.Send(ring.Representative, new EngineMessage.Say(ring, said, bytes)));
-        return state with { Said = said };
+        var (ring, said) = (state.View!.Ring, state.Submitted + 1);
+        effects.Add(new ViewEffect.Send(ring.Representative, new EngineMessage.OrderRequest(ring, said, bytes)));
+        return state with { Submitted = said };
     }
 
     /// <summary>On the leader, orders a member's next message. A gap in the member's numbers breaks the view.</summary>
-    public static ViewState OnSay(ViewState state, uint from, EngineMessage.Say say, List<ViewEffect> effects)
+    public static ViewState OnOrderRequest(
+        ViewState state, uint from, EngineMessage.OrderRequest say, List<ViewEffect> effects)
     {
         if (!state.IsLeading || state.View!.Ring != say.Ring || state.Broken == say.Ring
             || state.View.Members.FirstOrDefault(member => member.NodeId == from) is not { NodeId: > 0 } sender)
@@ -45,10 +46,11 @@ internal static class OrderMachine
             return state;
         }
 
-        var taken = state.Taken.GetValueOrDefault(from);
+        var taken = state.Accepted.GetValueOrDefault(from);
         return say.Number <= taken ? state
             : say.Number > taken + 1 ? state with { Broken = say.Ring }
-            : Give(state with { Taken = state.Taken.SetItem(from, say.Number) }, sender, say.Bytes, effects);
+            : AssignPosition(
+                state with { Accepted = state.Accepted.SetItem(from, say.Number) }, sender, say.Bytes, effects);
     }
 
     /// <summary>On a member, delivers the next ordered message. A gap in the leader's numbers breaks the
@@ -62,7 +64,7 @@ internal static class OrderMachine
 
         if (state.View?.Ring != order.Ring)
         {
-            return Keep(state, order);
+            return BufferEarly(state, order);
         }
 
         if (order.Number != state.Delivered + 1)
@@ -70,17 +72,17 @@ internal static class OrderMachine
             return order.Number <= state.Delivered ? state : state with { Broken = order.Ring };
         }
 
-        effects.Add(new ViewEffect.Tell(new LinkEvent.Delivered(order.Sender, order.Bytes)));
+        effects.Add(new ViewEffect.Publish(new LinkEvent.Delivered(order.Sender, order.Bytes)));
         return state with { Delivered = order.Number };
     }
 
     /// <summary>Delivers the buffered messages of the view that was just installed, and discards those of its leader's
     /// other views.</summary>
-    public static ViewState TakeEarly(ViewState state, List<ViewEffect> effects)
+    public static ViewState DeliverBuffered(ViewState state, List<ViewEffect> effects)
     {
         var leader = state.View!.Ring.Representative;
-        var next = state with { Early = state.Early.RemoveAll(order => order.Ring.Representative == leader) };
-        foreach (var order in state.Early)
+        var next = state with { Buffered = state.Buffered.RemoveAll(order => order.Ring.Representative == leader) };
+        foreach (var order in state.Buffered)
         {
             next = order.Ring == state.View.Ring ? OnOrder(next, leader, order, effects) : next;
         }
@@ -90,7 +92,7 @@ internal static class OrderMachine
 
     /// <summary>Compares a heartbeat's message count with the local one and breaks the view if messages are missing. No
     /// later message would reveal a loss at the end.</summary>
-    public static ViewState OnCount(ViewState state, EngineMessage.Hello hello)
+    public static ViewState CheckCount(ViewState state, EngineMessage.Hello hello)
     {
         if (state.View is not { } view || view.Ring == state.Broken)
         {
@@ -99,33 +101,33 @@ internal static class OrderMachine
 
         var isBroken = state.IsLeading
             ? hello.Broken == view.Ring
-                || (hello.Ring == view.Ring && hello.Last > state.Taken.GetValueOrDefault(hello.Sender.NodeId))
+                || (hello.Ring == view.Ring && hello.Last > state.Accepted.GetValueOrDefault(hello.Sender.NodeId))
             : view.IsLedBy(hello.Sender) && hello.Ring == view.Ring && hello.Last > state.Delivered;
         return isBroken ? state with { Broken = view.Ring } : state;
     }
 
     // Buffers a message of a view that is not installed yet. A new leader may detect the old leader's failure, and
     // start ordering, before this daemon does.
-    private static ViewState Keep(ViewState state, EngineMessage.Order order)
+    private static ViewState BufferEarly(ViewState state, EngineMessage.Order order)
     {
         if (state.Left.TryGetValue(order.Ring.Representative, out var left) && left == order.Ring)
         {
             return state;
         }
 
-        var early = state.Early.RemoveAll(other =>
+        var early = state.Buffered.RemoveAll(other =>
             other.Ring.Representative == order.Ring.Representative && other.Ring != order.Ring);
-        return early.Count >= MostEarly ? state : state with { Early = early.Add(order) };
+        return early.Count >= MaxBuffered ? state : state with { Buffered = early.Add(order) };
     }
 
     /// <summary>Assigns the next position to a message, delivers it locally and sends it to the other
     /// members.</summary>
-    private static ViewState Give(
+    private static ViewState AssignPosition(
         ViewState state, LinkMember sender, ReadOnlyMemory<byte> bytes, List<ViewEffect> effects)
     {
         Must.Hold(state.IsLeading && state.CanSend);
         var order = new EngineMessage.Order(state.View!.Ring, state.Delivered + 1, sender, bytes);
-        effects.Add(new ViewEffect.Tell(new LinkEvent.Delivered(sender, bytes)));
+        effects.Add(new ViewEffect.Publish(new LinkEvent.Delivered(sender, bytes)));
         foreach (var member in state.View.Members)
         {
             if (member != state.Self)

@@ -35,7 +35,7 @@ public static class ViewMachine
         Self = self,
         Nodes = nodes,
         StartedAt = now,
-        HelloAt = now,
+        NextHeartbeatAt = now,
         Mutual = [self],
     };
 
@@ -49,14 +49,14 @@ public static class ViewMachine
         {
             ViewInput.Received { Message: EngineMessage.Hello hello } received => received.From == hello.Sender.NodeId
                 ? OnHello(config, state, hello, now, effects) : state,
-            ViewInput.Received { Message: EngineMessage.Say say } received => Mended(
-                config, state, OrderMachine.OnSay(state, received.From, say, effects), now, effects),
-            ViewInput.Received { Message: EngineMessage.Order order } received => Mended(
+            ViewInput.Received { Message: EngineMessage.OrderRequest say } received => EvaluateIfBroken(
+                config, state, OrderMachine.OnOrderRequest(state, received.From, say, effects), now, effects),
+            ViewInput.Received { Message: EngineMessage.Order order } received => EvaluateIfBroken(
                 config, state, OrderMachine.OnOrder(state, received.From, order, effects), now, effects),
             ViewInput.Multicast multicast => OrderMachine.OnMulticast(state, multicast.Bytes, effects),
-            ViewInput.MembersKnown known => Look(config, state with { Members = known.Members }, now, effects),
+            ViewInput.MembersKnown known => Evaluate(config, state with { Members = known.Members }, now, effects),
             ViewInput.HostAnswered answered => OnAnswer(config, state, answered, now, effects),
-            ViewInput.ProgramEnded ended => OnEnd(config, state, ended.Program, now, effects),
+            ViewInput.DaemonExited ended => OnEnd(config, state, ended.Program, now, effects),
             ViewInput.NodesChanged changed => OnNodes(config, state, changed.Nodes, now, effects),
             ViewInput.Leave => Leave(state, effects),
             ViewInput.TimePassed => OnTime(config, state, now, effects),
@@ -68,20 +68,20 @@ public static class ViewMachine
     /// <summary>Returns the time of the next timeout, which is no later than the next heartbeat.</summary>
     public static TimeSpan DueAt(ViewConfig config, ViewState state)
     {
-        var due = state.HelloAt;
+        var due = state.NextHeartbeatAt;
         foreach (var (_, peer) in state.Peers)
         {
             due = Earlier(state, due, peer.At + config.LostAfter);
         }
 
-        due = state.DisagreesSince is { } since ? Earlier(state, due, since + config.Agreement) : due;
-        due = state.View is null ? Earlier(state, due, state.StartedAt + config.Agreement) : due;
-        return state.Broken is null ? due : Earlier(state, due, state.MadeAt + config.MendInterval);
+        due = state.DisagreesSince is { } since ? Earlier(state, due, since + config.AgreementTimeout) : due;
+        due = state.View is null ? Earlier(state, due, state.StartedAt + config.AgreementTimeout) : due;
+        return state.Broken is null ? due : Earlier(state, due, state.MadeAt + config.RepairInterval);
     }
 
     // Returns the earlier deadline, ignoring one that had already passed at the last evaluation.
     private static TimeSpan Earlier(ViewState state, TimeSpan due, TimeSpan other) =>
-        other > state.LookedAt && other < due ? other : due;
+        other > state.EvaluatedAt && other < due ? other : due;
 
     private static ViewState OnHello(
         ViewConfig config, ViewState state, EngineMessage.Hello hello, TimeSpan now, List<ViewEffect> effects)
@@ -104,15 +104,15 @@ public static class ViewMachine
             Peers = state.Peers.SetItem(node, new Peer(hello, now)),
             Stalled = state.Stalled.Remove(node),
         };
-        var next = OrderMachine.OnCount(heard, hello);
-        return before is not null && before.Hello.SaysSameAs(hello) && next.Broken == state.Broken
-            ? next : Look(config, next, now, effects);
+        var next = OrderMachine.CheckCount(heard, hello);
+        return before is not null && before.Hello.HasSameContent(hello) && next.Broken == state.Broken
+            ? next : Evaluate(config, next, now, effects);
     }
 
     /// <summary>Reevaluates the view if an ordering step has marked it as broken.</summary>
-    private static ViewState Mended(
+    private static ViewState EvaluateIfBroken(
         ViewConfig config, ViewState before, ViewState next, TimeSpan now, List<ViewEffect> effects) =>
-        next.Broken == before.Broken ? next : Look(config, next, now, effects);
+        next.Broken == before.Broken ? next : Evaluate(config, next, now, effects);
 
     private static ViewState OnAnswer(
         ViewConfig config, ViewState state, ViewInput.HostAnswered answered, TimeSpan now, List<ViewEffect> effects)
@@ -120,15 +120,15 @@ public static class ViewMachine
         var next = state with
         {
             Alive = state.Alive.SetItem(answered.Node, now),
-            Stalled = answered.IsEmpty ? state.Stalled.Remove(answered.Node) : state.Stalled,
+            Stalled = answered.IsDaemonGone ? state.Stalled.Remove(answered.Node) : state.Stalled,
         };
-        return state.Alive.ContainsKey(answered.Node) ? next : Look(config, next, now, effects);
+        return state.Alive.ContainsKey(answered.Node) ? next : Evaluate(config, next, now, effects);
     }
 
     private static ViewState OnEnd(
         ViewConfig config, ViewState state, LinkMember program, TimeSpan now, List<ViewEffect> effects) =>
         state.Peers.GetValueOrDefault(program.NodeId)?.Hello.Sender == program
-            ? Look(
+            ? Evaluate(
                 config,
                 state with
                 {
@@ -143,7 +143,7 @@ public static class ViewMachine
     private static ViewState OnNodes(
         ViewConfig config, ViewState state, ValueList<LinkNode> nodes, TimeSpan now, List<ViewEffect> effects)
     {
-        effects.Add(new ViewEffect.Tell(new LinkEvent.NodesRead(nodes, nodes.Count == 2)));
+        effects.Add(new ViewEffect.Publish(new LinkEvent.NodesRead(nodes, nodes.Count == 2)));
         bool IsKnown(uint number) => nodes.Any(node => node.NodeId == number);
         var next = state with
         {
@@ -156,14 +156,14 @@ public static class ViewMachine
             // changes.
             Broken = state.IsLeading ? state.View!.Ring : state.Broken,
         };
-        return Look(config, next, now, effects);
+        return Evaluate(config, next, now, effects);
     }
 
     private static ViewState Leave(ViewState state, List<ViewEffect> effects)
     {
         var hello = HelloOf(state) with { IsLeaving = true, Led = null };
         effects.AddRange(Others(state).Select(node => new ViewEffect.Send(node.NodeId, hello)));
-        return state with { Hellos = hello.Number };
+        return state with { HeartbeatNumber = hello.Number };
     }
 
     // Handles a timer tick. If the tick is late, this engine was paused and has unread heartbeats, so the peers'
@@ -171,7 +171,7 @@ public static class ViewMachine
     private static ViewState OnTime(ViewConfig config, ViewState state, TimeSpan now, List<ViewEffect> effects)
     {
         var late = now - DueAt(config, state);
-        var next = late < config.HelloInterval / 2 ? state : state with
+        var next = late < config.HeartbeatInterval / 2 ? state : state with
         {
             Peers = state.Peers.ToImmutableSortedDictionary(
                 peer => peer.Key, peer => peer.Value with { At = Latest(peer.Value.At + late, now) }),
@@ -179,17 +179,17 @@ public static class ViewMachine
             Stalled = state.Stalled.ToImmutableSortedDictionary(
                 host => host.Key, host => Latest(host.Value + late, now)),
         };
-        return Look(config, next, now, effects);
+        return Evaluate(config, next, now, effects);
     }
 
     private static TimeSpan Latest(TimeSpan at, TimeSpan now) => at < now ? at : now;
 
     // Evaluates the current state: expires silent peers, chooses the leader, creates or installs a view, and sends
     // heartbeats.
-    private static ViewState Look(ViewConfig config, ViewState before, TimeSpan now, List<ViewEffect> effects)
+    private static ViewState Evaluate(ViewConfig config, ViewState before, TimeSpan now, List<ViewEffect> effects)
     {
         Must.Hold(!before.Peers.ContainsKey(before.Self.NodeId));
-        var state = Forget(config, before, now);
+        var state = ExpirePeers(config, before, now);
         var mutual = state.Peers.Values.Where(state.IsMutual).Select(peer => peer.Hello.Sender)
             .Append(state.Self).Order().ToValueList();
         var isAgreed = state.Peers.Values.All(peer => !state.IsMutual(peer) || peer.Hello.Mutual == mutual);
@@ -198,23 +198,23 @@ public static class ViewMachine
             Mutual = mutual,
             HasSeenAll = state.HasSeenAll || mutual.Count == state.Nodes.Count,
             DisagreesSince = isAgreed ? null : state.DisagreesSince ?? now,
-            LookedAt = now,
+            EvaluatedAt = now,
         };
         // Act once all contacts agree, or once they have disagreed for too long. A new engine waits briefly for peers
         // before it forms a view alone.
         var isReady = isAgreed ? state.View is not null || mutual.Count > 1 || state.Nodes.Count == 1
-                || now - state.StartedAt >= config.Agreement
-            : now - state.DisagreesSince >= config.Agreement;
+                || now - state.StartedAt >= config.AgreementTimeout
+            : now - state.DisagreesSince >= config.AgreementTimeout;
         if (isReady)
         {
             state = state with { Leader = LeaderChecks.Choose(state, isAgreed) };
             state = state.Leader == state.Self ? Lead(config, state, now, effects) : Follow(state, effects);
         }
 
-        return Greet(config, state, now, effects);
+        return SendHeartbeat(config, state, now, effects);
     }
 
-    private static ViewState Forget(ViewConfig config, ViewState state, TimeSpan now)
+    private static ViewState ExpirePeers(ViewConfig config, ViewState state, TimeSpan now)
     {
         var lost = state.Peers.Where(peer => now - peer.Value.At >= config.LostAfter).ToList();
         var silent = state.Alive.Where(host => now - host.Value >= config.LostAfter
@@ -233,7 +233,7 @@ public static class ViewMachine
     {
         var hosts = LeaderChecks.HostsOf(state);
         var isSame = state.IsLeading && state.View!.Members == state.Mutual && state.View.Hosts == hosts;
-        if (isSame && (state.View!.Ring != state.Broken || now - state.MadeAt < config.MendInterval))
+        if (isSame && (state.View!.Ring != state.Broken || now - state.MadeAt < config.RepairInterval))
         {
             return state;
         }
@@ -257,7 +257,7 @@ public static class ViewMachine
         // rejoining it.
         return state.Left.TryGetValue(leader.NodeId, out var left) && left == view.Ring
             ? state with { Broken = view.Ring }
-            : OrderMachine.TakeEarly(Install(state, view, effects), effects);
+            : OrderMachine.DeliverBuffered(Install(state, view, effects), effects);
     }
 
     // Installs a view. The quorum event comes first, so that the replica never combines the new members with the
@@ -267,26 +267,26 @@ public static class ViewMachine
         Must.Hold(view.Members.Contains(state.Self));
         var votes = LeaderChecks.VotesOf(state, view.Hosts);
         var isQuorate = votes * 2 > state.Nodes.Sum(node => node.Votes) || (state.Nodes.Count == 2 && state.HasSeenAll);
-        effects.Add(new ViewEffect.Tell(new LinkEvent.QuorumChanged(view.Ring, isQuorate, view.Hosts)));
-        effects.Add(new ViewEffect.Tell(new LinkEvent.MembersChanged(view.Members, [], [])));
-        effects.Add(new ViewEffect.Tell(new LinkEvent.RingChanged(view.Ring, view.Hosts)));
+        effects.Add(new ViewEffect.Publish(new LinkEvent.QuorumChanged(view.Ring, isQuorate, view.Hosts)));
+        effects.Add(new ViewEffect.Publish(new LinkEvent.MembersChanged(view.Members, [], [])));
+        effects.Add(new ViewEffect.Publish(new LinkEvent.RingChanged(view.Ring, view.Hosts)));
         return state with
         {
             View = view,
             Left = state.View is { } left ? state.Left.SetItem(left.Ring.Representative, left.Ring) : state.Left,
             Broken = null,
             Delivered = 0,
-            Said = 0,
-            Taken = ImmutableSortedDictionary<uint, long>.Empty,
+            Submitted = 0,
+            Accepted = ImmutableSortedDictionary<uint, long>.Empty,
         };
     }
 
     // Sends a heartbeat if one is due or its contents have changed.
-    private static ViewState Greet(ViewConfig config, ViewState state, TimeSpan now, List<ViewEffect> effects)
+    private static ViewState SendHeartbeat(ViewConfig config, ViewState state, TimeSpan now, List<ViewEffect> effects)
     {
         var hello = HelloOf(state);
-        var isDue = now >= state.HelloAt;
-        if (!isDue && state.LastHello is { } last && last.SaysSameAs(hello))
+        var isDue = now >= state.NextHeartbeatAt;
+        if (!isDue && state.LastHeartbeat is { } last && last.HasSameContent(hello))
         {
             return state;
         }
@@ -297,24 +297,25 @@ public static class ViewMachine
 
             // A silent peer may have a hung daemon or a failed host. Probe the host's kernel to distinguish the two.
             if (isDue && !(state.Peers.TryGetValue(node.NodeId, out var peer) && state.IsMutual(peer)
-                && now - peer.At < config.SilentAfter))
+                && now - peer.At < config.ProbeAfter))
             {
-                effects.Add(new ViewEffect.Ask(node.NodeId));
+                effects.Add(new ViewEffect.ProbeHost(node.NodeId));
             }
         }
 
         return state with
         {
-            Hellos = hello.Number,
-            LastHello = hello,
-            HelloAt = isDue ? now + config.HelloInterval : state.HelloAt,
+            HeartbeatNumber = hello.Number,
+            LastHeartbeat = hello,
+            NextHeartbeatAt = isDue ? now + config.HeartbeatInterval : state.NextHeartbeatAt,
         };
     }
 
     private static EngineMessage.Hello HelloOf(ViewState state) => new(
-        state.Self, state.Hellos + 1,
+        state.Self, state.HeartbeatNumber + 1,
         state.Peers.Values.Select(peer => peer.Hello.Sender).Where(state.Members.Contains).ToValueList(), state.Mutual,
-        LeaderChecks.AliveBeside(state), state.View?.Ring, state.IsLeading ? state.Delivered : state.Said, state.Broken,
+        LeaderChecks.OtherLiveHosts(state), state.View?.Ring, state.IsLeading ? state.Delivered : state.Submitted,
+        state.Broken,
         state.IsLeading && state.Leader == state.Self ? state.View : null, IsLeaving: false);
 
     private static IEnumerable<LinkNode> Others(ViewState state) =>

@@ -5,19 +5,19 @@ using Ha.InformationBase.Model;
 namespace Ha.Engine.Views;
 
 /// <summary>The timeouts of the embedded engine.</summary>
-/// <param name="HelloInterval">The interval between heartbeats.</param>
+/// <param name="HeartbeatInterval">The interval between heartbeats.</param>
 /// <param name="LostAfter">How long a peer may be silent before it is considered failed; several heartbeat
 /// intervals.</param>
-public sealed record ViewConfig(TimeSpan HelloInterval, TimeSpan LostAfter)
+public sealed record ViewConfig(TimeSpan HeartbeatInterval, TimeSpan LostAfter)
 {
     /// <summary>How long an engine waits for its peers to report the same contacts. All peers detect a failed host
     /// within one heartbeat interval of each other, so a longer disagreement is real, as with one broken
     /// link.</summary>
-    public TimeSpan Agreement => HelloInterval * 1.5;
+    public TimeSpan AgreementTimeout => HeartbeatInterval * 1.5;
 
     /// <summary>How long a peer may be silent before its host is probed. The result then arrives before the peer is
     /// considered failed.</summary>
-    public TimeSpan SilentAfter => LostAfter / 2;
+    public TimeSpan ProbeAfter => LostAfter / 2;
 
     /// <summary>How long a daemon may hang before its host is considered failed too, because its resources may be hung
     /// as well. A daemon that has exited is restarted automatically, and this limit does not apply to it.</summary>
@@ -25,7 +25,7 @@ public sealed record ViewConfig(TimeSpan HelloInterval, TimeSpan LostAfter)
 
     /// <summary>The minimum interval between views that are created to repair message loss, so that a lossy link does
     /// not keep the cluster busy.</summary>
-    public TimeSpan MendInterval => HelloInterval / 2;
+    public TimeSpan RepairInterval => HeartbeatInterval / 2;
 }
 
 /// <summary>The complete, immutable state of <see cref="ViewMachine"/>.</summary>
@@ -80,22 +80,22 @@ public sealed record ViewState
     public TimeSpan? DisagreesSince { get; init; }
 
     /// <summary>The time of the last evaluation of peers and leader.</summary>
-    public TimeSpan LookedAt { get; init; }
+    public TimeSpan EvaluatedAt { get; init; }
 
     /// <summary>The number of messages delivered in this view; on the leader, also the number ordered. Invariant: it
     /// starts at 0 in each view and grows by one per message.</summary>
     public long Delivered { get; init; }
 
     /// <summary>The number of messages that this daemon has submitted to the leader in this view.</summary>
-    public long Said { get; init; }
+    public long Submitted { get; init; }
 
     /// <summary>On the leader, the number of messages accepted from each member in this view. Invariant: each count
     /// grows by one per message, without gaps.</summary>
-    public ImmutableSortedDictionary<uint, long> Taken { get; init; } = ImmutableSortedDictionary<uint, long>.Empty;
+    public ImmutableSortedDictionary<uint, long> Accepted { get; init; } = ImmutableSortedDictionary<uint, long>.Empty;
 
     /// <summary>The ordered messages of views that are not installed yet. Invariant: they belong to at most one view
     /// per leader.</summary>
-    public ImmutableList<EngineMessage.Order> Early { get; init; } = [];
+    public ImmutableList<EngineMessage.Order> Buffered { get; init; } = [];
 
     /// <summary>The number of views that this daemon has created. Invariant: it only increases, which keeps view IDs
     /// unique.</summary>
@@ -105,13 +105,13 @@ public sealed record ViewState
     public TimeSpan MadeAt { get; init; }
 
     /// <summary>The sequence number of the last heartbeat sent. Invariant: it only increases.</summary>
-    public long Hellos { get; init; }
+    public long HeartbeatNumber { get; init; }
 
     /// <summary>The time when the next periodic heartbeat is due.</summary>
-    public TimeSpan HelloAt { get; init; }
+    public TimeSpan NextHeartbeatAt { get; init; }
 
     /// <summary>The last heartbeat sent. If the contents change, a new one is sent immediately.</summary>
-    public EngineMessage.Hello? LastHello { get; init; }
+    public EngineMessage.Hello? LastHeartbeat { get; init; }
 
     /// <summary>True if this daemon has had two-way contact with all configured nodes at once since it started. One of
     /// two nodes is then quorate alone.</summary>
@@ -148,13 +148,13 @@ public abstract record ViewInput
 
     /// <summary>A host's kernel responded, so the host is up.</summary>
     /// <param name="Node">The host's node ID.</param>
-    /// <param name="IsEmpty">True if the kernel refused or closed the connection, which shows that no daemon is running
-    /// there.</param>
-    public sealed record HostAnswered(uint Node, bool IsEmpty) : ViewInput;
+    /// <param name="IsDaemonGone">True if the kernel refused or closed the connection, which shows that no daemon is
+    /// running there.</param>
+    public sealed record HostAnswered(uint Node, bool IsDaemonGone) : ViewInput;
 
     /// <summary>A peer's host closed all of that daemon's connections, so the daemon has exited and the host is
     /// up.</summary>
-    public sealed record ProgramEnded(LinkMember Program) : ViewInput;
+    public sealed record DaemonExited(LinkMember Program) : ViewInput;
 
     /// <summary>The local replica submits a message for all members.</summary>
     public sealed record Multicast(ReadOnlyMemory<byte> Bytes) : ViewInput;
@@ -180,8 +180,8 @@ public abstract record ViewEffect
     public sealed record Send(uint To, EngineMessage Message) : ViewEffect;
 
     /// <summary>Probes whether the kernel of a node's host responds.</summary>
-    public sealed record Ask(uint Node) : ViewEffect;
+    public sealed record ProbeHost(uint Node) : ViewEffect;
 
     /// <summary>Passes an event to the local replica.</summary>
-    public sealed record Tell(LinkEvent Event) : ViewEffect;
+    public sealed record Publish(LinkEvent Event) : ViewEffect;
 }

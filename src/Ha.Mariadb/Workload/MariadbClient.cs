@@ -8,11 +8,11 @@ namespace Ha.Mariadb.Workload;
 
 /// <summary>One MariaDB client of the failover test. It has its own connection and reconnects whenever that
 /// breaks.</summary>
-/// <param name="knock">Detects when the server's port is reachable.</param>
-/// <param name="firstPatience">The initial timeout of a connection attempt.</param>
+/// <param name="probe">Detects when the server's port is reachable.</param>
+/// <param name="firstTimeout">The initial timeout of a connection attempt.</param>
 /// <param name="began">The timestamp at which the test started.</param>
 internal sealed class MariadbClient(
-    WorkloadPlan plan, WorkloadKnock knock, TimeSpan firstPatience, TimeProvider time, long began) : IDisposable
+    WorkloadPlan plan, PortProbe probe, TimeSpan firstTimeout, TimeProvider time, long began) : IDisposable
 {
     // Executable comments: only MariaDB runs the /*M! form, and only MySQL runs the /*!80000 form.
     private const string Position = "/*M! @@global.gtid_binlog_pos */ /*!80000 @@global.gtid_executed */";
@@ -31,7 +31,7 @@ internal sealed class MariadbClient(
                 $"insert ignore into {MariadbWorkload.TableOf(plan)} values ({writer}, {number}, @@server_id); ")
                 + $"select row_count(), @@server_id, if(row_count() > 0, {Written}, {Position})";
             var beganAt = Now;
-            var (outcome, rows, error) = await Ask(text, cancel);
+            var (outcome, rows, error) = await Query(text, cancel);
             var answer = rows is [[var made, var server, var gtid], ..]
                 ? (IsNew: made != "0", Server: uint.Parse(server, CultureInfo.InvariantCulture), Number: GtidText.NumberOf(gtid))
                 : default;
@@ -40,7 +40,7 @@ internal sealed class MariadbClient(
                     answer.Number));
             var isDone = outcome == AttemptOutcome.Acknowledged;
             number += isDone ? 1 : 0;
-            await Rest(isDone ? plan.Pause : plan.ReconnectDelay, cancel);
+            await Pause(isDone ? plan.Pause : plan.ReconnectDelay, cancel);
         }
 
         return attempts;
@@ -55,7 +55,7 @@ internal sealed class MariadbClient(
         while (!cancel.IsCancellationRequested)
         {
             var beganAt = Now;
-            var (outcome, rows, _) = await Ask(text, cancel);
+            var (outcome, rows, _) = await Query(text, cancel);
             if (outcome == AttemptOutcome.Acknowledged && rows is [[var server, var gtid], ..])
             {
                 var highest = ValueMap<int>.Of(rows.Skip(1).Select(row =>
@@ -65,19 +65,19 @@ internal sealed class MariadbClient(
                         GtidText.NumberOf(gtid)));
             }
 
-            await Rest(TimeSpan.FromMilliseconds(10), cancel);
+            await Pause(TimeSpan.FromMilliseconds(10), cancel);
         }
 
         return reads;
     }
 
     /// <inheritdoc/>
-    public void Dispose() => Drop();
+    public void Dispose() => CloseSession();
 
     private TimeSpan Now => time.GetElapsedTime(began);
 
     // Runs the statements and returns the rows of all result sets.
-    private async Task<(AttemptOutcome Outcome, List<string[]> Rows, string Error)> Ask(
+    private async Task<(AttemptOutcome Outcome, List<string[]> Rows, string Error)> Query(
         string text, CancellationToken cancel)
     {
         var isSent = false;
@@ -85,9 +85,9 @@ internal sealed class MariadbClient(
         {
             if (_connection is null)
             {
-                using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-                patience.CancelAfter(plan.ConnectTimeout);
-                _connection = await MariadbWorkload.Open(plan, knock, firstPatience, patience.Token);
+                using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+                deadline.CancelAfter(plan.ConnectTimeout);
+                _connection = await MariadbWorkload.Open(plan, probe, firstTimeout, deadline.Token);
             }
 
             // An unreachable server would not respond to a cancellation either, so on timeout the query is abandoned.
@@ -96,7 +96,7 @@ internal sealed class MariadbClient(
         }
         catch (Exception e) when (e is OperationCanceledException or TimeoutException)
         {
-            Drop();
+            CloseSession();
             return (isSent ? AttemptOutcome.Unknown : AttemptOutcome.Failed, [], isSent ? "no answer in time" : "no connection in time");
         }
         catch (MySqlException refused) when (refused.SqlState is { Length: > 0 } && refused.ErrorCode is
@@ -104,13 +104,13 @@ internal sealed class MariadbClient(
         {
             // The server rejected the statement, for example because it is read-only, so the write definitely did not
             // happen.
-            Drop();
+            CloseSession();
             return (AttemptOutcome.Failed, [], $"{refused.Number} {refused.Message}");
         }
         catch (Exception broken)
             when (broken is MySqlException or IOException or SocketException or InvalidOperationException)
         {
-            Drop();
+            CloseSession();
             return (isSent ? AttemptOutcome.Unknown : AttemptOutcome.Failed, [],
                 broken is MySqlException { Number: > 0 } told ? $"{told.Number} {told.Message}" : "the connection broke");
         }
@@ -133,13 +133,13 @@ internal sealed class MariadbClient(
         return rows;
     }
 
-    private void Drop()
+    private void CloseSession()
     {
         MariadbWorkload.Close(_connection);
         _connection = null;
     }
 
-    private async Task Rest(TimeSpan pause, CancellationToken cancel)
+    private async Task Pause(TimeSpan pause, CancellationToken cancel)
     {
         if (pause > TimeSpan.Zero && !cancel.IsCancellationRequested)
         {

@@ -8,9 +8,9 @@ namespace Ha.Mariadb.Workload;
 /// reads back the final rows.</summary>
 public static class MariadbWorkload
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan s_firstPatience = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan s_longestPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_firstTimeout = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_maxTimeout = TimeSpan.FromSeconds(2);
 
     /// <inheritdoc cref="WorkloadRunner"/>
     /// <exception cref="MySqlException">No server was reachable at the start, or none accepted writes within the settle
@@ -18,18 +18,18 @@ public static class MariadbWorkload
     public static async Task<WorkloadHistory> Run(
         WorkloadPlan plan, Func<CancellationToken, Task> during, TimeProvider time, CancellationToken cancel)
     {
-        var knock = new WorkloadKnock(plan, time);
-        await Settled(
+        var probe = new PortProbe(plan, time);
+        await ExecuteWithRetry(
             plan,
             $"create database if not exists `{plan.Database}`; drop table if exists {TableOf(plan)}; create table {TableOf(plan)} "
             + "(writer int, number int, server int unsigned, primary key (writer, number)) engine = InnoDB",
             TimeSpan.Zero, time);
-        var patience = await Measure(plan, knock, time);
+        var patience = await MeasureConnectTimeout(plan, probe, time);
         using var limit = new CancellationTokenSource(plan.Length, time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancel);
         var began = time.GetTimestamp();
         var clients = Enumerable.Range(0, plan.Writers + plan.Readers)
-            .Select(_ => new MariadbClient(plan, knock, patience, time, began)).ToList();
+            .Select(_ => new MariadbClient(plan, probe, patience, time, began)).ToList();
         var writing = clients.Take(plan.Writers).Select((client, index) => client.Write(index + 1, end.Token)).ToList();
         var reading = clients.Skip(plan.Writers).Select(client => client.Read(end.Token)).ToList();
         await during(end.Token);
@@ -39,15 +39,15 @@ public static class MariadbWorkload
         clients.ForEach(client => client.Dispose());
 
         // Commit one write first, so that the final rows are read from a working primary.
-        await Settled(plan, $"replace into {TableOf(plan)} values (0, 0, 0)", plan.SettleTimeout, time);
-        var rows = await Tried(
+        await ExecuteWithRetry(plan, $"replace into {TableOf(plan)} values (0, 0, 0)", plan.SettleTimeout, time);
+        var rows = await WithRetry(
             plan, (connection, _) => Rows(plan, connection), plan.SettleTimeout, plan.SettleTimeout,
                 time);
         return ServerTimelines.History(attempts, reads, rows, length);
     }
 
     /// <summary>Drops the test table.</summary>
-    public static Task Clean(WorkloadPlan plan, TimeProvider time) => Settled(
+    public static Task Clean(WorkloadPlan plan, TimeProvider time) => ExecuteWithRetry(
         plan, $"drop table if exists {TableOf(plan)}", TimeSpan.Zero, time);
 
     /// <summary>Returns the test table's name, qualified with its database.</summary>
@@ -59,22 +59,22 @@ public static class MariadbWorkload
     /// <exception cref="OperationCanceledException">The time limit expired.</exception>
     /// <exception cref="MySqlException">The server rejected the login.</exception>
     internal static async Task<MySqlConnection> Open(
-        WorkloadPlan plan, WorkloadKnock knock, TimeSpan firstPatience, CancellationToken cancel)
+        WorkloadPlan plan, PortProbe probe, TimeSpan firstTimeout, CancellationToken cancel)
     {
         var hosts = plan.Host.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
-            .Select(text => WorkloadKnock.PlaceOf(text, plan.Port)).ToList();
-        var limit = firstPatience;
+            .Select(text => PortProbe.ParseEndpoint(text, plan.Port)).ToList();
+        var limit = firstTimeout;
         for (var index = 0; ; index = (index + 1) % hosts.Count)
         {
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-            patience.CancelAfter(limit);
-            var connection = new MySqlConnection(WordsOf(plan, hosts[index]));
+            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+            deadline.CancelAfter(limit);
+            var connection = new MySqlConnection(ConnectionStringOf(plan, hosts[index]));
             var isOpen = false;
             try
             {
-                await connection.OpenAsync(patience.Token).WaitAsync(patience.Token);
+                await connection.OpenAsync(deadline.Token).WaitAsync(deadline.Token);
                 isOpen = hosts.Count == 1
-                    || !await IsReadOnly(connection).WaitAsync(patience.Token);
+                    || !await IsReadOnly(connection).WaitAsync(deadline.Token);
                 if (isOpen)
                 {
                     return connection;
@@ -83,13 +83,13 @@ public static class MariadbWorkload
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {
                 // Timed out: no node holds the virtual IP, the IP moved during the attempt, or the server is slow.
-                limit = limit < s_longestPatience ? limit * 2 : limit;
-                await (hosts.Count == 1 ? knock.At(hosts[0], cancel) : Task.CompletedTask);
+                limit = limit < s_maxTimeout ? limit * 2 : limit;
+                await (hosts.Count == 1 ? probe.WaitUntilOpen(hosts[0], cancel) : Task.CompletedTask);
             }
             catch (MySqlException e)
                 when (!cancel.IsCancellationRequested && e.ErrorCode != MySqlErrorCode.AccessDenied)
             {
-                limit = firstPatience;
+                limit = firstTimeout;
                 await Task.Delay(plan.ReconnectDelay, TimeProvider.System, cancel);
             }
             finally
@@ -107,27 +107,27 @@ public static class MariadbWorkload
 
     // Estimates the connection timeout as the time needed when all clients connect at once. TLS handshakes are
     // expensive, and clients that retry too early only add load.
-    private static async Task<TimeSpan> Measure(WorkloadPlan plan, WorkloadKnock knock, TimeProvider time)
+    private static async Task<TimeSpan> MeasureConnectTimeout(WorkloadPlan plan, PortProbe probe, TimeProvider time)
     {
         if (plan.Host.Contains(',', StringComparison.Ordinal))
         {
-            return s_firstPatience;
+            return s_firstTimeout;
         }
 
-        using var patience = new CancellationTokenSource(s_patience, time);
+        using var deadline = new CancellationTokenSource(s_timeout, time);
         try
         {
             // Probe the port once now. Until a probe has succeeded, it assumes a slow network and backs off to one
             // attempt per second.
-            await knock.At(WorkloadKnock.PlaceOf(plan.Host.Trim(), plan.Port), patience.Token);
+            await probe.WaitUntilOpen(PortProbe.ParseEndpoint(plan.Host.Trim(), plan.Port), deadline.Token);
             var began = time.GetTimestamp();
-            Close(await Open(plan, knock, s_longestPatience, patience.Token));
+            Close(await Open(plan, probe, s_maxTimeout, deadline.Token));
             var all = time.GetElapsedTime(began) * (plan.Writers + plan.Readers);
-            return all < s_firstPatience ? s_firstPatience : all > s_longestPatience ? s_longestPatience : all;
+            return all < s_firstTimeout ? s_firstTimeout : all > s_maxTimeout ? s_maxTimeout : all;
         }
         catch (OperationCanceledException)
         {
-            return s_longestPatience;
+            return s_maxTimeout;
         }
     }
 
@@ -139,7 +139,8 @@ public static class MariadbWorkload
 
     // The command timeout is disabled because MySqlConnector enforces it with KILL QUERY, which would let a commit
     // succeed without a replica's acknowledgment.
-    private static string WordsOf(WorkloadPlan plan, (string Host, int Port) host) => new MySqlConnectionStringBuilder
+    private static string ConnectionStringOf(WorkloadPlan plan, (string Host, int Port) host) =>
+        new MySqlConnectionStringBuilder
     {
         Server = host.Host,
         Port = (uint)host.Port,
@@ -167,36 +168,36 @@ public static class MariadbWorkload
         return rows;
     }
 
-    private static Task Settled(
-        WorkloadPlan plan, string text, TimeSpan limit, TimeProvider time) => Tried(
+    private static Task ExecuteWithRetry(
+        WorkloadPlan plan, string text, TimeSpan limit, TimeProvider time) => WithRetry(
         plan,
         async (connection, _) =>
         {
             await using var command = new MySqlCommand(text, connection);
             return await command.ExecuteNonQueryAsync();
         },
-        s_patience, limit, time);
+        s_timeout, limit, time);
 
     // Retries until the limit, with a timeout on each attempt, because a server can fail or hang in the middle of a
     // request.
-    private static async Task<T> Tried<T>(
+    private static async Task<T> WithRetry<T>(
         WorkloadPlan plan, Func<MySqlConnection, CancellationToken, Task<T>> act, TimeSpan each,
         TimeSpan limit, TimeProvider time)
     {
         var began = time.GetTimestamp();
-        var knock = new WorkloadKnock(plan, time);
+        var probe = new PortProbe(plan, time);
 
         // Downtime is not being measured here, so a short connection timeout is needed only if there are other hosts to
         // try.
-        var firstPatience = plan.Host.Contains(',', StringComparison.Ordinal) ? s_firstPatience : s_longestPatience;
+        var firstTimeout = plan.Host.Contains(',', StringComparison.Ordinal) ? s_firstTimeout : s_maxTimeout;
         while (true)
         {
-            using var patience = new CancellationTokenSource(each, time);
+            using var deadline = new CancellationTokenSource(each, time);
             MySqlConnection? connection = null;
             try
             {
-                connection = await Open(plan, knock, firstPatience, patience.Token);
-                return await act(connection, patience.Token).WaitAsync(patience.Token);
+                connection = await Open(plan, probe, firstTimeout, deadline.Token);
+                return await act(connection, deadline.Token).WaitAsync(deadline.Token);
             }
             catch (Exception e) when (e is MySqlException or OperationCanceledException or IOException
                 && time.GetElapsedTime(began) < limit)

@@ -46,7 +46,7 @@ internal static class AlertChecks
     };
 
     /// <summary>True if the alert subscribes to this event. Attribute events must be selected explicitly.</summary>
-    public static bool IsAsked(Alert alert, AlertEvent happened) => happened.Kind switch
+    public static bool IsSubscribed(Alert alert, AlertEvent happened) => happened.Kind switch
     {
         "attribute" => alert.Events.Contains("attributes")
             && (alert.Attributes.IsEmpty || alert.Attributes.Contains(happened.Details["attribute_name"])),

@@ -19,7 +19,7 @@ internal sealed class AlertReceivers(SecretStore secrets, Action<string> journal
     private readonly MailReceiver _mail = new();
 
     /// <inheritdoc/>
-    public async Task<AlertAnswer> Tell(AlertNotice notice, CancellationToken cancel)
+    public async Task<DeliveryResult> Send(AlertNotification notice, CancellationToken cancel)
     {
         var alert = notice.Alert;
         // The recipient can also refer to a secret.
@@ -28,49 +28,50 @@ internal sealed class AlertReceivers(SecretStore secrets, Action<string> journal
         if (error.Length > 0)
         {
             // Retry: an administrator may still add the secret.
-            return new AlertAnswer(error, IsFinal: false);
+            return new DeliveryResult(error, IsFinal: false);
         }
 
         notice = notice.To(found[Recipient]) with { Alert = alert with { Parameters = found.Remove(Recipient) } };
         return alert.Path switch
         {
-            Alert.Journal => Write(notice),
-            Alert.Mail => await InTime(_mail, notice, cancel),
-            Alert.Webhook => await InTime(_web, notice, cancel),
-            _ => await Call(notice, cancel),
+            Alert.Journal => WriteToJournal(notice),
+            Alert.Mail => await SendWithTimeout(_mail, notice, cancel),
+            Alert.Webhook => await SendWithTimeout(_web, notice, cancel),
+            _ => await RunProgram(notice, cancel),
         };
     }
 
     /// <inheritdoc/>
     public void Dispose() => _web.Dispose();
 
-    private static async Task<AlertAnswer> InTime(IAlertReceiver way, AlertNotice notice, CancellationToken cancel)
+    private static async Task<DeliveryResult> SendWithTimeout(
+        IAlertReceiver way, AlertNotification notice, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(notice.Alert.Timeout);
         try
         {
-            return await way.Tell(notice, limit.Token);
+            return await way.Send(notice, limit.Token);
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            return new AlertAnswer($"no answer for {notice.Alert.Timeout.TotalSeconds:0.###} s", IsFinal: false);
+            return new DeliveryResult($"no answer for {notice.Alert.Timeout.TotalSeconds:0.###} s", IsFinal: false);
         }
     }
 
-    private static async Task<AlertAnswer> Call(AlertNotice notice, CancellationToken cancel)
+    private static async Task<DeliveryResult> RunProgram(AlertNotification notice, CancellationToken cancel)
     {
         var variables = notice.Variables.Concat(notice.Alert.Parameters).DistinctBy(pair => pair.Key)
             .ToValueMap(pair => pair.Key, pair => pair.Value);
         var (trouble, mayTryAgain) = await AlertProgram.Call(
             notice.Alert.Path, variables, notice.Alert.Timeout, cancel);
-        return new AlertAnswer(trouble, !mayTryAgain);
+        return new DeliveryResult(trouble, !mayTryAgain);
     }
 
-    private AlertAnswer Write(AlertNotice notice)
+    private DeliveryResult WriteToJournal(AlertNotification notice)
     {
-        journal($"alert {notice.Alert.Id}: {AlertText.Of(notice.Happened)} [{notice.Id}]");
-        return AlertAnswer.Told;
+        journal($"alert {notice.Alert.Id}: {AlertText.Of(notice.Event)} [{notice.Id}]");
+        return DeliveryResult.Delivered;
     }
 }
 
@@ -95,6 +96,6 @@ internal static class AlertText
     }
 
     /// <summary>Returns the <c>ha why</c> command that gives details on the event.</summary>
-    public static string Next(AlertEvent happened) =>
+    public static string NextCommand(AlertEvent happened) =>
         $"ha why {PlainText.Line(happened.Details.GetValueOrDefault("rsc") ?? happened.Node).Split(':')[0]}";
 }

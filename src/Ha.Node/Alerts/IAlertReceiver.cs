@@ -8,12 +8,12 @@ namespace Ha.Node.Alerts;
 /// <param name="Alert">The alert's settings.</param>
 /// <param name="Recipient">The recipient; empty if the alert has none.</param>
 /// <param name="Id">An ID for deduplication, identical on every node and for every retry.</param>
-/// <param name="Happened">The event.</param>
+/// <param name="Event">The event.</param>
 /// <param name="At">The time of the event.</param>
 /// <param name="Cluster">The cluster name.</param>
 /// <param name="Variables">The CRM_alert_* environment variables for an alert agent.</param>
-internal sealed record AlertNotice(
-    Alert Alert, string Recipient, string Id, AlertEvent Happened, DateTimeOffset At, string Cluster,
+internal sealed record AlertNotification(
+    Alert Alert, string Recipient, string Id, AlertEvent Event, DateTimeOffset At, string Cluster,
     ValueMap<string> Variables)
 {
     private const string Prefix = "CRM_alert_";
@@ -21,7 +21,7 @@ internal sealed record AlertNotice(
 
     /// <summary>Builds the notification of an event, including the environment for an alert agent. The recipient is
     /// empty if the alert has none.</summary>
-    public static AlertNotice Of(Alert alert, string recipient, AlertEntry entry, Cib cib)
+    public static AlertNotification Of(Alert alert, string recipient, AlertEntry entry, Cib cib)
     {
         var (number, happened, at, stamp) = entry;
         var id = string.Create(CultureInfo.InvariantCulture, $"{number}-{stamp}-{alert.Id}");
@@ -45,7 +45,7 @@ internal sealed record AlertNotice(
             ("node_sequence", Text(sequence)),
             (Recipients, recipient),
             ("version", NodeBuild.Version),
-            ("timestamp", TimePattern.Show(alert.TimestampFormat, at.ToLocalTime())),
+            ("timestamp", TimePattern.Format(alert.TimestampFormat, at.ToLocalTime())),
             ("timestamp_epoch", Text(at.ToUnixTimeSeconds())),
             ("timestamp_usec", Text(at.Ticks % TimeSpan.TicksPerSecond / TimeSpan.TicksPerMicrosecond)),
         ];
@@ -53,7 +53,7 @@ internal sealed record AlertNotice(
     }
 
     /// <summary>Returns a copy addressed to another recipient.</summary>
-    public AlertNotice To(string recipient) => this with
+    public AlertNotification To(string recipient) => this with
     {
         Recipient = recipient,
         Variables = Variables.SetItem(Prefix + Recipients, recipient),
@@ -61,11 +61,11 @@ internal sealed record AlertNotice(
 }
 
 /// <summary>The result of a delivery attempt.</summary>
-/// <param name="Trouble">Why delivery failed; empty on success.</param>
+/// <param name="Error">Why delivery failed; empty on success.</param>
 /// <param name="IsFinal">True if a retry would be useless or could deliver the notification twice.</param>
-internal sealed record AlertAnswer(string Trouble, bool IsFinal)
+internal sealed record DeliveryResult(string Error, bool IsFinal)
 {
-    public static AlertAnswer Told { get; } = new("", true);
+    public static DeliveryResult Delivered { get; } = new("", true);
 }
 
 /// <summary>A channel that delivers alert notifications. A slow or dead recipient delays only its own
@@ -75,5 +75,5 @@ internal interface IAlertReceiver
     /// <summary>Delivers one notification.</summary>
     /// <param name="notice">The notification.</param>
     /// <param name="cancel">Cancels the delivery, at the latest after <see cref="Alert.Timeout"/>.</param>
-    Task<AlertAnswer> Tell(AlertNotice notice, CancellationToken cancel);
+    Task<DeliveryResult> Send(AlertNotification notice, CancellationToken cancel);
 }

@@ -16,16 +16,16 @@ internal sealed class MailReceiver : IAlertReceiver
     private const int TlsPort = 465;
 
     /// <inheritdoc/>
-    public async Task<AlertAnswer> Tell(AlertNotice notice, CancellationToken cancel)
+    public async Task<DeliveryResult> Send(AlertNotification notice, CancellationToken cancel)
     {
         string Setting(string name) => notice.Alert.Parameters.GetValueOrDefault(name) ?? "";
-        var (host, port) = PlaceOf(Setting("server"));
+        var (host, port) = ParseServer(Setting("server"));
         var tls = Setting("tls") is { Length: > 0 } said ? said : Setting("password").Length > 0 ? "always" : "auto";
         if (!MailboxAddress.TryParse(notice.Recipient, out var to)
             || !MailboxAddress.TryParse(
                 Setting("from") is { Length: > 0 } own ? own : $"ha@{Environment.MachineName}", out var from))
         {
-            return new AlertAnswer("its sender or its recipient is no address of mail", IsFinal: true);
+            return new DeliveryResult("its sender or its recipient is no address of mail", IsFinal: true);
         }
 
         using var client = new SmtpClient { CheckCertificateRevocation = false };
@@ -53,18 +53,18 @@ internal sealed class MailReceiver : IAlertReceiver
         }
         catch (SmtpCommandException e)
         {
-            return new AlertAnswer($"{host} says: {e.Message}", IsFinal: (int)e.StatusCode >= 500);
+            return new DeliveryResult($"{host} says: {e.Message}", IsFinal: (int)e.StatusCode >= 500);
         }
         catch (Exception e) when (e is IOException or SocketException or ProtocolException or AuthenticationException
             or SslHandshakeException or NotSupportedException)
         {
-            return new AlertAnswer($"{host}:{port}: {e.Message.Split('\n')[0]}", IsFinal: false);
+            return new DeliveryResult($"{host}:{port}: {e.Message.Split('\n')[0]}", IsFinal: false);
         }
 
-        return AlertAnswer.Told;
+        return DeliveryResult.Delivered;
     }
 
-    private static (string Host, int Port) PlaceOf(string server)
+    private static (string Host, int Port) ParseServer(string server)
     {
         var at = server.LastIndexOf(':');
         return at > 0
@@ -73,17 +73,17 @@ internal sealed class MailReceiver : IAlertReceiver
             : (server.Length == 0 ? "localhost" : server, Port);
     }
 
-    private static MimeMessage MessageOf(AlertNotice notice, MailboxAddress from, MailboxAddress to)
+    private static MimeMessage MessageOf(AlertNotification notice, MailboxAddress from, MailboxAddress to)
     {
-        var what = AlertText.Of(notice.Happened);
+        var what = AlertText.Of(notice.Event);
         var text = new StringBuilder();
         text.Append(CultureInfo.InvariantCulture, $"{notice.At.ToLocalTime():yyyy-MM-dd HH:mm:ss zzz}  {what}\n\n");
-        foreach (var (name, value) in notice.Happened.Details)
+        foreach (var (name, value) in notice.Event.Details)
         {
             text.Append(CultureInfo.InvariantCulture, $"{name,-16} {PlainText.Line(value)}\n");
         }
 
-        text.Append(CultureInfo.InvariantCulture, $"\nWhat now:  ha status;  {AlertText.Next(notice.Happened)}\n");
+        text.Append(CultureInfo.InvariantCulture, $"\nWhat now:  ha status;  {AlertText.NextCommand(notice.Event)}\n");
         var cluster = PlainText.Line(notice.Cluster);
         return new MimeMessage([from], [to], $"[ha{(cluster.Length > 0 ? $" {cluster}" : "")}] {what}", new TextPart("plain")
         {

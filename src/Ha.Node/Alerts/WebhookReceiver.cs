@@ -16,15 +16,15 @@ internal sealed class WebhookReceiver : IAlertReceiver, IDisposable
     /// <inheritdoc/>
     /// <remarks>If the server closes the connection without a response, the request is retried once immediately. The
     /// Idempotency-Key header lets the server detect duplicates.</remarks>
-    public async Task<AlertAnswer> Tell(AlertNotice notice, CancellationToken cancel) =>
-        await Try(notice, cancel) ?? await Try(notice, cancel)
-            ?? new AlertAnswer("it ends the connection without an answer", IsFinal: false);
+    public async Task<DeliveryResult> Send(AlertNotification notice, CancellationToken cancel) =>
+        await TryPost(notice, cancel) ?? await TryPost(notice, cancel)
+            ?? new DeliveryResult("it ends the connection without an answer", IsFinal: false);
 
-    private async Task<AlertAnswer?> Try(AlertNotice notice, CancellationToken cancel)
+    private async Task<DeliveryResult?> TryPost(AlertNotification notice, CancellationToken cancel)
     {
         if (!Uri.TryCreate(notice.Recipient, UriKind.Absolute, out var address) || address.Scheme is not ("http" or "https"))
         {
-            return new AlertAnswer("its recipient is no address of the web", IsFinal: true);
+            return new DeliveryResult("its recipient is no address of the web", IsFinal: true);
         }
 
         using var content = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(
@@ -44,7 +44,7 @@ internal sealed class WebhookReceiver : IAlertReceiver, IDisposable
             }
             catch (Exception e) when (e is FormatException or InvalidOperationException)
             {
-                return new AlertAnswer("its header cannot be sent: name or secret has letters that no header has", IsFinal: true);
+                return new DeliveryResult("its header cannot be sent: name or secret has letters that no header has", IsFinal: true);
             }
         }
 
@@ -53,8 +53,8 @@ internal sealed class WebhookReceiver : IAlertReceiver, IDisposable
             // The response body is not needed and may be of any size, so it is not read.
             using var answer = await _client.Value.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel);
             var code = (int)answer.StatusCode;
-            return answer.IsSuccessStatusCode ? AlertAnswer.Told
-                : new AlertAnswer($"{address.Host} answers {code}", IsFinal: code is < 500 and not (408 or 425 or 429));
+            return answer.IsSuccessStatusCode ? DeliveryResult.Delivered
+                : new DeliveryResult($"{address.Host} answers {code}", IsFinal: code is < 500 and not (408 or 425 or 429));
         }
         catch (HttpRequestException e) when (e.HttpRequestError == HttpRequestError.ResponseEnded)
         {
@@ -63,7 +63,7 @@ internal sealed class WebhookReceiver : IAlertReceiver, IDisposable
         catch (HttpRequestException e)
         {
             // Report only the host, because the URL may contain a secret.
-            return new AlertAnswer($"{address.Host}: {e.Message}", IsFinal: false);
+            return new DeliveryResult($"{address.Host}: {e.Message}", IsFinal: false);
         }
     }
 
@@ -76,15 +76,15 @@ internal sealed class WebhookReceiver : IAlertReceiver, IDisposable
         }
     }
 
-    internal static AlertReply ReplyOf(AlertNotice notice) => new()
+    internal static AlertReply ReplyOf(AlertNotification notice) => new()
     {
         Id = notice.Id,
         Cluster = notice.Cluster,
         At = ReplyTime.Of(notice.At),
-        Kind = notice.Happened.Kind,
-        Node = notice.Happened.Node,
-        Text = AlertText.Of(notice.Happened),
-        Details = notice.Happened.Details.ToDictionary(pair => pair.Key, pair => pair.Value, StringComparer.Ordinal),
-        Next = AlertText.Next(notice.Happened),
+        Kind = notice.Event.Kind,
+        Node = notice.Event.Node,
+        Text = AlertText.Of(notice.Event),
+        Details = notice.Event.Details.ToDictionary(pair => pair.Key, pair => pair.Value, StringComparer.Ordinal),
+        Next = AlertText.NextCommand(notice.Event),
     };
 }

@@ -11,8 +11,8 @@ namespace Ha.Node.Api;
 internal sealed class AccessLog(Action<LogLevel, string> log, TimeProvider time)
 {
     // Denials are rate-limited, because a rejected client can retry in a tight loop.
-    private static readonly TimeSpan s_quiet = TimeSpan.FromMinutes(1);
-    private const int MostKnown = 1024;
+    private static readonly TimeSpan s_denialLogInterval = TimeSpan.FromMinutes(1);
+    private const int MaxTrackedPrincipals = 1024;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, (long At, int More)> _refused = new(StringComparer.Ordinal);
@@ -24,7 +24,7 @@ internal sealed class AccessLog(Action<LogLevel, string> log, TimeProvider time)
     /// level.</summary>
     public void Changed(string principal, CibChange change, ChangeOutcome outcome, bool isAgent) => log(
         isAgent ? LogLevel.DebugLevel : LogLevel.InfoLevel,
-        PlainText.Line($"{EventLog.Words(principal, change)}: " + outcome switch
+        PlainText.Line($"{EventLog.Describe(principal, change)}: " + outcome switch
         {
             ChangeOutcome.Ok ok => $"committed in epoch {ok.Epoch} at {ok.Index}",
             ChangeOutcome.Fail fail => $"refused: {fail.Reason}",
@@ -38,14 +38,14 @@ internal sealed class AccessLog(Action<LogLevel, string> log, TimeProvider time)
         var more = 0;
         lock (_gate)
         {
-            if (_refused.TryGetValue(principal, out var last) && time.GetElapsedTime(last.At) < s_quiet)
+            if (_refused.TryGetValue(principal, out var last) && time.GetElapsedTime(last.At) < s_denialLogInterval)
             {
                 _refused[principal] = last with { More = last.More + 1 };
                 return;
             }
 
             more = last.More;
-            if (_refused.Count >= MostKnown)
+            if (_refused.Count >= MaxTrackedPrincipals)
             {
                 _refused.Clear();
             }

@@ -65,12 +65,12 @@ internal static class AccessRoles
         ? null
         : has == AccessRole.None
             ? $"{principal} has no role in this cluster; an admin can name him: {Options[^1].Option}"
-            : $"{principal} is {Word(has)}, and this needs {Word(needed)}";
+            : $"{principal} is {NameWithArticle(has)}, and this needs {NameWithArticle(needed)}";
 
     /// <summary>Returns the role's name as users write it.</summary>
     public static string Name(AccessRole role) => role.ToString().ToLowerInvariant();
 
-    private static string Word(AccessRole role) => role switch
+    private static string NameWithArticle(AccessRole role) => role switch
     {
         AccessRole.Viewer => "a viewer",
         AccessRole.Operator => "an operator",

@@ -8,18 +8,18 @@ namespace Ha.Node.Api;
 /// socket backpressure.</summary>
 internal static class ApiBodies
 {
-    private static readonly SemaphoreSlim s_long = new(ApiLimits.MaxLongBodiesAtOnce);
+    private static readonly SemaphoreSlim s_largeBodies = new(ApiLimits.MaxLongBodiesAtOnce);
 
     /// <summary>Reads the request body and passes it to a handler. A large body occupies its slot until the handler
     /// finishes.</summary>
     /// <param name="context">The request.</param>
-    /// <param name="most">The maximum body size in bytes.</param>
+    /// <param name="maxBytes">The maximum body size in bytes.</param>
     /// <param name="work">The handler.</param>
-    public static async Task With(HttpContext context, long most, Func<HttpContext, byte[], Task> work)
+    public static async Task With(HttpContext context, long maxBytes, Func<HttpContext, byte[], Task> work)
     {
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
         {
-            limit.MaxRequestBodySize = most;
+            limit.MaxRequestBodySize = maxBytes;
         }
 
         var length = context.Request.ContentLength;
@@ -29,15 +29,15 @@ internal static class ApiBodies
             return;
         }
 
-        await s_long.WaitAsync(context.RequestAborted);
+        await s_largeBodies.WaitAsync(context.RequestAborted);
         try
         {
             // Do not preallocate for an oversized body; the server rejects it on the first read.
-            await work(context, await Read(context, length <= most ? (int)length.Value : 0));
+            await work(context, await Read(context, length <= maxBytes ? (int)length.Value : 0));
         }
         finally
         {
-            s_long.Release();
+            s_largeBodies.Release();
         }
     }
 

@@ -21,14 +21,14 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
     /// <summary>The cluster time in Unix seconds.</summary>
     public long Now => now();
 
-    private readonly SemaphoreSlim _places = new(ApiLimits.MaxChangesAtOnce);
+    private readonly SemaphoreSlim _slots = new(ApiLimits.MaxChangesAtOnce);
 
     /// <summary>Handles POST /v1/change, whose body is an encoded change.</summary>
-    public Task Change(HttpContext context) => InPlace(context, Change);
+    public Task Change(HttpContext context) => WithChangeSlot(context, Change);
 
     /// <summary>Handles POST /v1/configuration, whose body is a configuration file without includes or environment
     /// variables. Query parameters: expectRevision, dryRun.</summary>
-    public Task Configuration(HttpContext context) => InPlace(context, Configuration);
+    public Task Configuration(HttpContext context) => WithChangeSlot(context, Configuration);
 
     private async Task Change(HttpContext context, byte[] body)
     {
@@ -38,7 +38,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             return;
         }
 
-        if (!IsForPeople(change!))
+        if (!IsAllowedFromClients(change!))
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status403Forbidden, ExitCode.NotPermitted,
@@ -107,7 +107,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             return;
         }
 
-        configuration = EditedConfiguration.WithMade(node.View.Cib.Configuration, configuration);
+        configuration = EditedConfiguration.WithCibadminConstraints(node.View.Cib.Configuration, configuration);
         var change = new CibChange.SetConfiguration(configuration, Encoding.UTF8.GetString(body), expected, "");
         if (isDryRun)
         {
@@ -125,9 +125,9 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         await Propose(context, change);
     }
 
-    private async Task InPlace(HttpContext context, Func<HttpContext, byte[], Task> work)
+    private async Task WithChangeSlot(HttpContext context, Func<HttpContext, byte[], Task> work)
     {
-        if (!await _places.WaitAsync(TimeSpan.Zero, context.RequestAborted))
+        if (!await _slots.WaitAsync(TimeSpan.Zero, context.RequestAborted))
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status503ServiceUnavailable, ExitCode.Unreachable,
@@ -141,7 +141,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         }
         finally
         {
-            _places.Release();
+            _slots.Release();
         }
     }
 
@@ -163,12 +163,12 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
     {
         for (var tries = 1; ; tries++)
         {
-            var mistake = ChangeSigning.Sign(node.View.Cib, change, principal, now(), out var signed);
-            var whole = WithMade(signed);
+            var mistake = ChangeStamping.Stamp(node.View.Cib, change, principal, now(), out var signed);
+            var whole = WithCibadminEdits(signed);
             var moved = node.NextChange(cancel);
             var outcome = mistake is not null
                 ? new ChangeOutcome.Fail(mistake)
-                : await Try(whole, principal, cancel);
+                : await ValidateAndPropose(whole, principal, cancel);
             while (outcome is ChangeOutcome.Fail { Reason: var reason }
                 && reason.StartsWith(CibChanges.RevisionMoved, StringComparison.Ordinal)
                 && whole is CibChange.SetConfiguration { ExpectedRevision: { } seen } && node.View.Cib.Revision == seen)
@@ -179,9 +179,9 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             }
 
             // A caller that gave no expected revision must not get a revision conflict, so retry.
-            if (outcome is ChangeOutcome.Fail && tries < AgentTools.MostTries
+            if (outcome is ChangeOutcome.Fail && tries < AgentTools.MaxAttempts
                 && change is CibChange.SetConfiguration { ExpectedRevision: null }
-                && AgentTools.IsOvertaken(whole, node.View.Cib.Revision))
+                && AgentTools.IsRevisionConflict(whole, node.View.Cib.Revision))
             {
                 continue;
             }
@@ -193,17 +193,18 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
 
     // Merges in the configuration that cibadmin created. The merge is based on the current revision, so the change must
     // expect that revision.
-    private CibChange WithMade(CibChange change) =>
+    private CibChange WithCibadminEdits(CibChange change) =>
         change is CibChange.SetConfiguration { Reason: not EditedConfiguration.Source } set && node.View.IsActive
-        && EditedConfiguration.IsAtWork(node.View.Cib.Configuration)
+        && EditedConfiguration.UsesCibadmin(node.View.Cib.Configuration)
             ? set with
             {
-                Configuration = EditedConfiguration.WithMade(node.View.Cib.Configuration, set.Configuration),
+                Configuration = EditedConfiguration.WithCibadminConstraints(
+                    node.View.Cib.Configuration, set.Configuration),
                 ExpectedRevision = set.ExpectedRevision ?? node.View.Cib.Revision,
             }
             : change;
 
-    private async Task<ChangeOutcome> Try(CibChange change, string principal, CancellationToken cancel)
+    private async Task<ChangeOutcome> ValidateAndPropose(CibChange change, string principal, CancellationToken cancel)
     {
         // Run the scheduler first. A change that makes it throw must fail here; once committed, it would crash each
         // coordinator in turn.
@@ -241,7 +242,8 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         _ => throw new InvalidOperationException("a new kind of outcome"),
     };
 
-    private static bool IsForPeople(CibChange change) => change is CibChange.SetConfiguration or CibChange.SetAttribute
+    private static bool IsAllowedFromClients(CibChange change) =>
+        change is CibChange.SetConfiguration or CibChange.SetAttribute
         or CibChange.SetMeta or CibChange.SetProperty or CibChange.SetTicket or CibChange.RequestMove
         or CibChange.Cleanup
         or CibChange.RequestFencing or CibChange.ConfirmOff;

@@ -10,7 +10,7 @@ namespace Ha.Node.Api;
 /// get the original text; other roles get it without secrets.</summary>
 internal sealed class ApiClusterFile(INodeGateway node)
 {
-    public Task Answer(HttpContext context)
+    public Task Handle(HttpContext context)
     {
         var cib = node.View.Cib;
         var role = ApiServer.RoleOf(context, cib.Configuration);
@@ -21,12 +21,12 @@ internal sealed class ApiClusterFile(INodeGateway node)
 
     /// <summary>Returns the configuration text that a role may see.</summary>
     public static string TextFor(AccessRole role, Cib cib) =>
-        role == AccessRole.Admin && IsWhole(cib.SourceText)
+        role == AccessRole.Admin && IsSelfContained(cib.SourceText)
             ? cib.SourceText
-            : cib.Revision == 0 ? "" : ClusterFileWriter.Write(CibImage.For(role, cib).Configuration);
+            : cib.Revision == 0 ? "" : ClusterFileWriter.Write(EncodedCibCache.For(role, cib).Configuration);
 
     // A file that uses includes or environment variables would mean something different here, so its original text is
     // not used.
-    private static bool IsWhole(string text) => text.Length > 0
+    private static bool IsSelfContained(string text) => text.Length > 0
         && ClusterFileReader.ReadText(text, agents: BuiltInAgents.Catalog.FileRules).Configuration is not null;
 }

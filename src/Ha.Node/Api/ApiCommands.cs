@@ -17,7 +17,7 @@ internal static class ApiCommands
     private static async Task Run(HttpContext context, byte[] body)
     {
         if (Encoding.UTF8.GetString(body).Split('\0') is not [var color, .. var words]
-            || !AnsweredCall.IsAnswered(words))
+            || !InProcessInvocation.CanRunInProcess(words))
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status400BadRequest, ExitCode.BadData, "the whole program does this");
@@ -27,7 +27,7 @@ internal static class ApiCommands
         using var output = new StringWriter(CultureInfo.InvariantCulture);
         using var error = new StringWriter(CultureInfo.InvariantCulture);
         string[] line = words[0].StartsWith('[') ? words : [.. words, "--socket", ApiServer.SocketOf(context)];
-        var code = await CommandTree.Answer(line, new AnsweredCall(color == "color") { Output = output, Error = error });
+        var code = await CommandTree.RunInProcess(line, new InProcessInvocation(color == "color") { Output = output, Error = error });
         await Send(context, code, output.ToString(), error.ToString());
     }
 
@@ -43,7 +43,7 @@ internal static class ApiCommands
         ];
         context.Response.ContentType = "application/octet-stream";
         context.Response.ContentLength = bytes.Length;
-        return ApiPlaces.InTurn(
+        return ConcurrencyLimiter.WithSlot(
             context, () => context.Response.Body.WriteAsync(bytes, context.RequestAborted).AsTask());
     }
 }

@@ -16,14 +16,14 @@ namespace Ha.Node.Api;
 /// process. Only one runs at a time, and the last report is kept.</summary>
 internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
 {
-    private const int MostRuns = 1000;
+    private const int MaxRuns = 1000;
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(30);
 
     private readonly Lock _gate = new();
     private RehearsalStateReply _state = new() { Running = false, Revision = 0, Trouble = "" };
 
     /// <summary>Handles GET: returns the state and report of the last simulation.</summary>
-    public Task Answer(HttpContext context)
+    public Task GetState(HttpContext context)
     {
         lock (_gate)
         {
@@ -33,15 +33,15 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
 
     /// <summary>Handles POST with runs=N: starts a simulation unless one is running. Requires the operator role,
     /// because it occupies a CPU for some time.</summary>
-    public async Task Begin(HttpContext context)
+    public async Task Start(HttpContext context)
     {
         var query = new ApiQuery(context.Request.Query);
         var runs = query.Number("runs") ?? 300;
-        if (query.Error.Length > 0 || runs is < 1 or > MostRuns)
+        if (query.Error.Length > 0 || runs is < 1 or > MaxRuns)
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status400BadRequest, ExitCode.Usage,
-                query.Error.Length > 0 ? query.Error : $"runs is {runs}; write a number from 1 to {MostRuns}");
+                query.Error.Length > 0 ? query.Error : $"runs is {runs}; write a number from 1 to {MaxRuns}");
             return;
         }
 
@@ -61,7 +61,7 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
             }
         }
 
-        await Answer(context);
+        await GetState(context);
     }
 
     private async Task Run(string text, int runs)
@@ -95,10 +95,10 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
 
     private static async Task<(RehearsalReply? Report, string Trouble)> Rehearse(string file, int runs)
     {
-        var start = SideProcess.Of(["rehearse", file, "--json", "--runs", runs.ToString(CultureInfo.InvariantCulture)]);
-        start.Environment[RehearseCommand.EndsWithInput] = "1";
+        var start = BackgroundProcess.Of(["rehearse", file, "--json", "--runs", runs.ToString(CultureInfo.InvariantCulture)]);
+        start.Environment[RehearseCommand.ExitOnEofVariable] = "1";
         using var process = Process.Start(start)!;
-        HistoryProcess.LikeOthers(process.Id);
+        HistoryProcess.ResetOomScore(process.Id);
         using var limit = new CancellationTokenSource(s_timeout);
         try
         {
@@ -108,7 +108,7 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
             var said = await output;
             return process.ExitCode == ExitCode.Ok && said.Length > 0
                 ? (JsonSerializer.Deserialize(said, ReplyJson.Default.RehearsalReply), "")
-                : (null, Told(said, await error, process.ExitCode));
+                : (null, ErrorMessageOf(said, await error, process.ExitCode));
         }
         catch (OperationCanceledException)
         {
@@ -117,7 +117,7 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
         }
     }
 
-    private static string Told(string output, string error, int code) =>
+    private static string ErrorMessageOf(string output, string error, int code) =>
         output.StartsWith('{') && JsonSerializer.Deserialize(output, ReplyJson.Default.ErrorReply) is { Text: var text }
             ? text
             : error.Trim() is { Length: > 0 } lines ? lines.Split('\n')[0]

@@ -13,8 +13,8 @@ internal sealed class ApiRevisions(INodeGateway node)
     /// <summary>Handles GET /v1/revisions: lists the revisions with their author and time.</summary>
     public async Task List(HttpContext context)
     {
-        var found = await node.Past(
-            PastStreams.Revisions, new HistoryQuery { Max = PastStreams.MaxRevisions }, context.RequestAborted);
+        var found = await node.QueryHistory(
+            HistoryStreams.Revisions, new HistoryQuery { Max = HistoryStreams.MaxRevisions }, context.RequestAborted);
         await ApiServer.Write(
             context,
             new RevisionsReply
@@ -31,11 +31,11 @@ internal sealed class ApiRevisions(INodeGateway node)
     }
 
     /// <summary>Handles GET /v1/revisions/N: returns the configuration of one revision.</summary>
-    public async Task One(HttpContext context)
+    public async Task Get(HttpContext context)
     {
         var name = context.Request.RouteValues["revision"] as string ?? "";
-        var found = await node.Past(
-            PastStreams.Revisions,
+        var found = await node.QueryHistory(
+            HistoryStreams.Revisions,
             new HistoryQuery { Max = 1, IsWanted = item => item.Number.ToString(Invariant) == name },
             context.RequestAborted);
         if (found.Items is not [PastRevision revision] || RevisionLog.Unpack(revision) is not { } content)
@@ -59,7 +59,7 @@ internal sealed class ApiRevisions(INodeGateway node)
             new ConfigurationReply
             {
                 Revision = revision.Number,
-                Cib = CibImage.BytesFor(ApiServer.RoleOf(context, node.View.Cib.Configuration), cib),
+                Cib = EncodedCibCache.BytesFor(ApiServer.RoleOf(context, node.View.Cib.Configuration), cib),
             },
             ReplyJson.Default.ConfigurationReply);
     }

@@ -18,10 +18,10 @@ namespace Ha.Node.Api;
 internal sealed class ApiRoutes
 {
     private readonly INodeGateway _node;
-    private readonly PlanMemory _plans;
+    private readonly PlanCache _plans;
     private readonly ApiChanges _changes;
     private readonly ApiRehearsal _rehearsals;
-    private readonly MetricsDesk? _metrics;
+    private readonly MetricsCollector? _metrics;
 
     /// <summary>Creates the handlers.</summary>
     /// <param name="node">The running node.</param>
@@ -29,9 +29,9 @@ internal sealed class ApiRoutes
     /// <param name="plans">A plan cache shared with other components.</param>
     /// <param name="metrics">The metrics collector; null if metrics are disabled.</param>
     public ApiRoutes(
-        INodeGateway node, AccessLog? log = null, PlanMemory? plans = null, MetricsDesk? metrics = null)
+        INodeGateway node, AccessLog? log = null, PlanCache? plans = null, MetricsCollector? metrics = null)
     {
-        (_node, _plans, _metrics) = (node, plans ?? new PlanMemory(), metrics);
+        (_node, _plans, _metrics) = (node, plans ?? new PlanCache(), metrics);
         _changes = new ApiChanges(node, Now, log ?? AccessLog.None);
         _rehearsals = new ApiRehearsal(node, _changes);
     }
@@ -46,24 +46,24 @@ internal sealed class ApiRoutes
     /// <summary>Registers the routes.</summary>
     public void Map(IEndpointRouteBuilder app)
     {
-        app.MapGet("/v1/status", Seen(Status));
-        app.MapGet("/v1/why/{name}", Seen(new ApiWhy(_node, _plans, Now).Answer));
-        app.MapGet("/v1/events", Seen(Events));
-        app.MapGet("/v1/cib", Seen(CibBytes));
-        app.MapGet("/v1/settled", Seen(Settled));
+        app.MapGet("/v1/status", RequireViewer(Status));
+        app.MapGet("/v1/why/{name}", RequireViewer(new ApiWhy(_node, _plans, Now).Handle));
+        app.MapGet("/v1/events", RequireViewer(Events));
+        app.MapGet("/v1/cib", RequireViewer(CibBytes));
+        app.MapGet("/v1/settled", RequireViewer(Settled));
         var revisions = new ApiRevisions(_node);
-        app.MapGet("/v1/revisions", Seen(revisions.List));
-        app.MapGet("/v1/revisions/{revision}", Seen(revisions.One));
-        app.MapGet("/metrics", Seen(context => _metrics is { } metrics
-            ? MetricsServer.Answer(context, metrics)
+        app.MapGet("/v1/revisions", RequireViewer(revisions.List));
+        app.MapGet("/v1/revisions/{revision}", RequireViewer(revisions.Get));
+        app.MapGet("/metrics", RequireViewer(context => _metrics is { } metrics
+            ? MetricsServer.Handle(context, metrics)
             : ApiServer.Refuse(
                 context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,
                 "this node measures nothing; metrics.listen in its node.conf turns that on")));
         app.MapPost("/v1/change", _changes.Change);
         app.MapPost("/v1/configuration", _changes.Configuration);
-        app.MapPost("/v1/tool", Seen(new ApiTools(_node, _changes).Run));
-        app.MapPost("/v1/command", Seen(ApiCommands.Run));
-        app.MapGet("/v1/access", Seen(context => ApiServer.Write(
+        app.MapPost("/v1/tool", RequireViewer(new ApiTools(_node, _changes).Run));
+        app.MapPost("/v1/command", RequireViewer(ApiCommands.Run));
+        app.MapGet("/v1/access", RequireViewer(context => ApiServer.Write(
             context,
             new AccessReply
             {
@@ -71,14 +71,14 @@ internal sealed class ApiRoutes
                 Role = AccessRoles.Name(ApiServer.RoleOf(context, _node.View.Cib.Configuration)),
             },
             ReplyJson.Default.AccessReply)));
-        app.MapPost("/v1/act", Seen(new ApiActs(_node, _changes, Now).Run));
-        app.MapGet("/v1/configuration", Seen(new ApiClusterFile(_node).Answer));
-        app.MapGet("/v1/rehearsal", Seen(_rehearsals.Answer));
-        app.MapPost("/v1/rehearsal", Seen(_rehearsals.Begin));
+        app.MapPost("/v1/act", RequireViewer(new ActEndpoint(_node, _changes, Now).Run));
+        app.MapGet("/v1/configuration", RequireViewer(new ApiClusterFile(_node).Handle));
+        app.MapGet("/v1/rehearsal", RequireViewer(_rehearsals.GetState));
+        app.MapPost("/v1/rehearsal", RequireViewer(_rehearsals.Start));
     }
 
     // Wraps a handler so that it requires at least the viewer role.
-    private RequestDelegate Seen(RequestDelegate answer) => context =>
+    private RequestDelegate RequireViewer(RequestDelegate answer) => context =>
         _changes.Refusal(context, AccessRole.Viewer) is { } refusal
             ? ApiServer.Refuse(context, StatusCodes.Status403Forbidden, ExitCode.NotPermitted, refusal)
             : answer(context);
@@ -122,7 +122,7 @@ internal sealed class ApiRoutes
         var then = await PastState.At(_node, moment, context.RequestAborted);
         if (then.Cib is not { } cib)
         {
-            await ApiServer.Refuse(context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject, then.Trouble);
+            await ApiServer.Refuse(context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject, then.Error);
             return;
         }
 
@@ -190,14 +190,14 @@ internal sealed class ApiRoutes
         Epoch = view.Epoch is EpochState.Active active ? active.Number : 0,
         Coordinator = view.Epoch is EpochState.Active one ? one.Coordinator : "",
         Reason = view.Epoch is EpochState.Inactive inactive ? inactive.Reason : "",
-        Cib = CibImage.BytesFor(ApiServer.RoleOf(context, view.Cib.Configuration), view.Cib),
+        Cib = EncodedCibCache.BytesFor(ApiServer.RoleOf(context, view.Cib.Configuration), view.Cib),
     };
 
     // Subscribes to the next change before testing the condition, so that a change between the two steps is not missed.
     private async Task WaitUntil(Func<bool> condition, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(ApiLimits.LongestWait);
+        limit.CancelAfter(ApiLimits.MaxLongPoll);
         try
         {
             var moved = _node.NextChange(limit.Token);

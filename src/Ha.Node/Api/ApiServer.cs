@@ -19,7 +19,7 @@ namespace Ha.Node.Api;
 /// authorized by their socket credentials (SO_PEERCRED) before any request is read.</summary>
 internal sealed class ApiServer : IAsyncDisposable
 {
-    private const UnixFileMode FolderMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
+    private const UnixFileMode DirectoryMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
         | UnixFileMode.GroupRead | UnixFileMode.GroupExecute;
 
     private const UnixFileMode SocketMode =
@@ -35,7 +35,7 @@ internal sealed class ApiServer : IAsyncDisposable
     }
 
     /// <summary>Turns unhandled exceptions into an HTTP 500 response.</summary>
-    internal static ExceptionHandlerOptions Failure { get; } = new()
+    internal static ExceptionHandlerOptions ExceptionHandling { get; } = new()
     {
         ExceptionHandler = context => Refuse(
             context, StatusCodes.Status500InternalServerError, ExitCode.Failed,
@@ -45,25 +45,25 @@ internal sealed class ApiServer : IAsyncDisposable
     /// <summary>Starts listening on <paramref name="socket"/>, replacing any stale socket left by a crashed
     /// daemon.</summary>
     public static async Task<ApiServer> Start(
-        string socket, ApiRoutes routes, Doorkeeper doorkeeper, CancellationToken cancel)
+        string socket, ApiRoutes routes, SocketAuthorizer authorizer, CancellationToken cancel)
     {
-        PrepareFolder(socket);
+        PrepareDirectory(socket);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(options =>
         {
-            Limit(options);
+            ApplyLimits(options);
             options.ListenUnixSocket(socket, listen => listen.Use(next => connection =>
-                doorkeeper.Admit(connection, next)));
+                authorizer.Admit(connection, next)));
         });
         builder.Services.AddRoutingCore();
         var app = builder.Build();
-        app.UseExceptionHandler(Failure);
-        app.Use(Explain);
+        app.UseExceptionHandler(ExceptionHandling);
+        app.Use(DescribeErrors);
         app.UseRouting();
         routes.Map(app);
         await app.StartAsync(cancel);
         File.SetUnixFileMode(socket, SocketMode);
-        GiveToGroup(socket);
+        SetClientGroup(socket);
         return new ApiServer(app, socket);
     }
 
@@ -86,7 +86,7 @@ internal sealed class ApiServer : IAsyncDisposable
     /// <summary>Writes a JSON response once a response slot is free.</summary>
     internal static Task Write<T>(HttpContext context, T reply, JsonTypeInfo<T> type,
         int status = StatusCodes.Status200OK) =>
-        ApiPlaces.InTurn(context, () => WriteNow(context, reply, type, status));
+        ConcurrencyLimiter.WithSlot(context, () => WriteNow(context, reply, type, status));
 
     private static Task WriteNow<T>(HttpContext context, T reply, JsonTypeInfo<T> type, int status)
     {
@@ -105,20 +105,20 @@ internal sealed class ApiServer : IAsyncDisposable
 
     /// <summary>Returns the client's socket credentials, or null if there are none.</summary>
     internal static PeerCredentials? PeerOf(HttpContext context) =>
-        context.Features.Get<IConnectionItemsFeature>()?.Items[Doorkeeper.PeerItem] as PeerCredentials;
+        context.Features.Get<IConnectionItemsFeature>()?.Items[SocketAuthorizer.PeerItem] as PeerCredentials;
 
     /// <summary>Returns the path of the socket on which the request arrived.</summary>
     internal static string SocketOf(HttpContext context) =>
-        context.Features.Get<IConnectionItemsFeature>()?.Items[Doorkeeper.SocketItem] as string
+        context.Features.Get<IConnectionItemsFeature>()?.Items[SocketAuthorizer.SocketItem] as string
             ?? CommandRoot.DefaultSocket;
 
     /// <summary>Returns the caller's role under the given configuration.</summary>
     internal static AccessRole RoleOf(HttpContext context, Configuration configuration) =>
-        context.Features.Get<IConnectionItemsFeature>()?.Items[Doorkeeper.RoleItem]
+        context.Features.Get<IConnectionItemsFeature>()?.Items[SocketAuthorizer.RoleItem]
             is Func<Configuration, AccessRole> roleOf ? roleOf(configuration) : AccessRole.None;
 
     /// <summary>Applies <see cref="ApiLimits"/> to a Kestrel server.</summary>
-    internal static void Limit(KestrelServerOptions options)
+    internal static void ApplyLimits(KestrelServerOptions options)
     {
         options.AddServerHeader = false;
         options.Limits.MaxRequestBodySize = ApiLimits.MaxBodyBytes;
@@ -135,7 +135,7 @@ internal sealed class ApiServer : IAsyncDisposable
 
     /// <summary>Middleware that adds a JSON error message to the errors that the HTTP server itself generates (bad
     /// request, 404, 405).</summary>
-    internal static async Task Explain(HttpContext context, RequestDelegate next)
+    internal static async Task DescribeErrors(HttpContext context, RequestDelegate next)
     {
         try
         {
@@ -145,7 +145,7 @@ internal sealed class ApiServer : IAsyncDisposable
         {
             await Refuse(context, e.StatusCode, ExitCode.BadData, e.StatusCode switch
             {
-                StatusCodes.Status413PayloadTooLarge => $"the body is longer than {LongestOf(context)} bytes",
+                StatusCodes.Status413PayloadTooLarge => $"the body is longer than {MaxBodySizeOf(context)} bytes",
                 StatusCodes.Status408RequestTimeout => "the body came too slowly",
                 _ => e.Message,
             });
@@ -173,30 +173,30 @@ internal sealed class ApiServer : IAsyncDisposable
         }
     }
 
-    private static long LongestOf(HttpContext context) =>
+    private static long MaxBodySizeOf(HttpContext context) =>
         context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize ?? ApiLimits.MaxBodyBytes;
 
     /// <summary>Creates the socket's directory if needed, gives the haclient group access to it, and removes any stale
     /// socket.</summary>
-    internal static void PrepareFolder(string socket)
+    internal static void PrepareDirectory(string socket)
     {
         var folder = Path.GetDirectoryName(socket) ?? "/";
         if (!Directory.Exists(folder))
         {
-            Directory.CreateDirectory(folder, FolderMode);
+            Directory.CreateDirectory(folder, DirectoryMode);
         }
 
         // systemd creates the directory with group root, which would keep haclient members from reaching the socket. A
         // directory with any other mode was set up by the administrator and is left unchanged.
-        if (File.GetUnixFileMode(folder) == FolderMode)
+        if (File.GetUnixFileMode(folder) == DirectoryMode)
         {
-            GiveToGroup(folder);
+            SetClientGroup(folder);
         }
 
         File.Delete(socket);
     }
 
-    private static void GiveToGroup(string path)
+    private static void SetClientGroup(string path)
     {
         if (new FileAccounts().GroupId("haclient") is { } group)
         {

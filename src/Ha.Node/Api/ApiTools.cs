@@ -12,7 +12,7 @@ namespace Ha.Node.Api;
 /// code and the length of stdout in bytes, then stdout, then stderr.</summary>
 internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
 {
-    private readonly AloneAttributes _alone = new(node, changes);
+    private readonly PendingAttributes _pending = new(node, changes);
 
     public Task Run(HttpContext context) => ApiBodies.With(context, ApiLimits.MaxToolBytes, Run);
 
@@ -29,7 +29,7 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
         var (known, decide) = AgentTools.Find(name);
         if (!ToolOptions.TryParse(words, known, out var options, out var mistake))
         {
-            await Answer(context, name, new ToolStep.Fail(ExitCode.Usage, mistake));
+            await Respond(context, name, new ToolStep.Fail(ExitCode.Usage, mistake));
             return;
         }
 
@@ -42,17 +42,18 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
             return;
         }
 
-        var step = await Decide(context, resource, scene => decide(options, scene));
-        await Answer(context, name, step);
+        var step = await Decide(context, resource, context => decide(options, context));
+        await Respond(context, name, step);
     }
 
-    private async Task<ToolStep> Decide(HttpContext context, string resource, Func<ToolScene, ToolStep> decide)
+    private async Task<ToolStep> Decide(HttpContext context, string resource, Func<ToolContext, ToolStep> decide)
     {
         for (var tries = 1; ; tries++)
         {
             var view = node.View;
-            var scene = new ToolScene(
-                CibImage.For(ApiServer.RoleOf(context, view.Cib.Configuration), _alone.With(view.Cib)), view.Self,
+            var scene = new ToolContext(
+                EncodedCibCache.For(ApiServer.RoleOf(context, view.Cib.Configuration), _pending.ApplyTo(view.Cib)),
+                view.Self,
                 view.Epoch is EpochState.Active or EpochState.Inactive { IsQuorate: true },
                 resource.Length > 0 ? resource : null)
             {
@@ -75,9 +76,9 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
                 return new ToolStep.Fail(ExitCode.NotPermitted, refusal);
             }
 
-            var end = await Carry(wanted, ApiServer.PrincipalOf(context), context.RequestAborted);
-            if (end is not ToolStep.Fail || !AgentTools.IsOvertaken(wanted, node.View.Cib.Revision)
-                || tries == AgentTools.MostTries)
+            var end = await Commit(wanted, ApiServer.PrincipalOf(context), context.RequestAborted);
+            if (end is not ToolStep.Fail || !AgentTools.IsRevisionConflict(wanted, node.View.Cib.Revision)
+                || tries == AgentTools.MaxAttempts)
             {
                 return end;
             }
@@ -114,7 +115,7 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
         return kept;
 
         Task<ToolStep> Set(string name, string? to) =>
-            Carry(new CibChange.SetAttribute(step.Node, name, to, IsPermanent: false, "an agent"), principal, default);
+            Commit(new CibChange.SetAttribute(step.Node, name, to, IsPermanent: false, "an agent"), principal, default);
 
         async Task Settle()
         {
@@ -128,12 +129,12 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
         }
     }
 
-    private async Task<ToolStep> Carry(CibChange wanted, string principal, CancellationToken cancel)
+    private async Task<ToolStep> Commit(CibChange wanted, string principal, CancellationToken cancel)
     {
-        if (_alone.Takes(wanted))
+        if (_pending.ShouldBuffer(wanted))
         {
-            _alone.Keep((CibChange.SetAttribute)wanted, principal);
-            return new ToolStep.Say("");
+            _pending.Add((CibChange.SetAttribute)wanted, principal);
+            return new ToolStep.Print("");
         }
 
         switch (await changes.Propose(wanted, principal, isAgent: true, cancel))
@@ -147,7 +148,7 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
                     moved = node.NextChange(cancel);
                 }
 
-                return new ToolStep.Say("");
+                return new ToolStep.Print("");
             case ChangeOutcome.Fail fail:
                 return new ToolStep.Fail(ExitCode.Failed, fail.Reason);
             default:
@@ -155,12 +156,12 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
         }
     }
 
-    private static Task Answer(HttpContext context, string name, ToolStep step)
+    private static Task Respond(HttpContext context, string name, ToolStep step)
     {
         var (code, output, error) = step switch
         {
             ToolStep.Fail fail => (fail.ExitCode, "", $"{name}: {fail.Text}\n"),
-            ToolStep.Say { Text.Length: > 0 } say => (say.Code, say.Text + "\n", ""),
+            ToolStep.Print { Text.Length: > 0 } say => (say.Code, say.Text + "\n", ""),
             _ => (ExitCode.Ok, "", ""),
         };
         return ApiCommands.Send(context, code, output, error);

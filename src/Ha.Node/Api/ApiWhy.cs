@@ -10,12 +10,12 @@ using Microsoft.AspNetCore.Http;
 namespace Ha.Node.Api;
 
 /// <summary>Handles GET /v1/why/NAME: explains the state of a resource or node, now or at a past time.</summary>
-internal sealed class ApiWhy(INodeGateway node, PlanMemory plans, Func<long> now)
+internal sealed class ApiWhy(INodeGateway node, PlanCache plans, Func<long> now)
 {
     // How far back to search for events that explain a past state. The cause is usually recent.
-    private static readonly TimeSpan s_before = TimeSpan.FromHours(1);
+    private static readonly TimeSpan s_eventWindow = TimeSpan.FromHours(1);
 
-    public async Task Answer(HttpContext context)
+    public async Task Handle(HttpContext context)
     {
         var name = context.Request.RouteValues["name"] as string ?? "";
         var query = new ApiQuery(context.Request.Query);
@@ -39,12 +39,12 @@ internal sealed class ApiWhy(INodeGateway node, PlanMemory plans, Func<long> now
         var then = await PastState.At(node, moment, context.RequestAborted);
         if (then.Cib is not { } cib)
         {
-            await ApiServer.Refuse(context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject, then.Trouble);
+            await ApiServer.Refuse(context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject, then.Error);
             return;
         }
 
         var text = ReplyTime.Of(moment);
-        var events = await new EventFilter(null, null, null, null, moment - s_before)
+        var events = await new EventFilter(null, null, null, null, moment - s_eventWindow)
             .Find(node, 0, context.RequestAborted);
         await Write(
             context, FileWhyView.ViewOf(cib), PolicyEngine.Plan(cib, moment.ToUnixTimeSeconds()),
@@ -56,18 +56,18 @@ internal sealed class ApiWhy(INodeGateway node, PlanMemory plans, Func<long> now
         HttpContext context, ReplicaView view, Plan plan, Question asked, IReadOnlyList<EventReply> events, string? at)
     {
         var (name, on, isPromoted, now) = asked;
-        var mistake = on is null ? null : CibNames.UnknownNode(view.Cib, on);
+        var mistake = on is null ? null : NameLookup.UnknownNode(view.Cib, on);
         var why = mistake is null
             ? isPromoted && WhyView.NotPromotable(view, name) is null
                 ? WhyView.OfPromotion(view, plan, name)
                 : WhyView.Of(view, plan, name, on, events)
             : null;
-        why = why is null ? null : WhyView.WithTurn(
-            AgentWords.With(why, view.Cib, MemberOf(view.Cib, name), on), view.Cib, now);
+        why = why is null ? null : WhyView.WithNextRuleChange(
+            AgentNotes.With(why, view.Cib, MemberOf(view.Cib, name), on), view.Cib, now);
         return why is null
             ? ApiServer.Refuse(
                 context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,
-                mistake ?? CibNames.UnknownResourceOrNode(view.Cib, name))
+                mistake ?? NameLookup.UnknownResourceOrNode(view.Cib, name))
             : isPromoted && WhyView.NotPromotable(view, name) is { } reason
             ? ApiServer.Refuse(context, StatusCodes.Status409Conflict, ExitCode.CannotBeReached, reason)
             // Suggested commands are omitted for a past state, since they no longer apply.

@@ -17,25 +17,25 @@ internal sealed record EventFilter(
         var known = node.EventsAfter(0);
         var since = Since is { } from ? ReplyTime.Of(from) : "";
         var latest = known.Where(item => item.Number > after).ToList();
-        var found = latest.Where(item => Passes(item) && string.CompareOrdinal(item.At, since) >= 0).ToList();
+        var found = latest.Where(item => Matches(item) && string.CompareOrdinal(item.At, since) >= 0).ToList();
 
         // Skip the history database if the events in memory cover the requested range.
         var isAll = known is [var first, ..]
             && (first.Number <= after || string.CompareOrdinal(first.At, since) < 0);
         var before = isAll || found.Count >= EventLog.Limit
             ? new HistoryAnswer([], "")
-            : await node.Past(
-                PastStreams.Events,
+            : await node.QueryHistory(
+                HistoryStreams.Events,
                 new HistoryQuery
                 {
                     Above = after,
                     Below = known.Count > 0 ? known[0].Number : long.MaxValue,
                     Since = Since ?? DateTimeOffset.MinValue,
-                    IsWanted = item => item is PastEvent kept && Passes(PastEvents.Of(kept)),
+                    IsWanted = item => item is PastEvent kept && Matches(EventConverter.Of(kept)),
                     Max = EventLog.Limit - found.Count,
                 },
                 cancel);
-        IReadOnlyList<EventReply> all = [.. before.Items.OfType<PastEvent>().Select(PastEvents.Of), .. found];
+        IReadOnlyList<EventReply> all = [.. before.Items.OfType<PastEvent>().Select(EventConverter.Of), .. found];
         return new EventsReply
         {
             Last = latest.Count > 0 ? latest[^1].Number : all.Count > 0 ? all[^1].Number : after,
@@ -44,7 +44,7 @@ internal sealed record EventFilter(
         };
     }
 
-    private bool Passes(EventReply item) =>
+    private bool Matches(EventReply item) =>
         (Node ?? item.Node) == item.Node && (Resource ?? item.Resource) == item.Resource
         && (Kind ?? item.Kind) == item.Kind && (Transition ?? item.Transition) == item.Transition;
 }

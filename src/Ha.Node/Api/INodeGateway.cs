@@ -26,8 +26,8 @@ internal interface INodeGateway
     IReadOnlyList<EventReply> EventsAfter(long after);
 
     /// <summary>Queries the node's history.</summary>
-    /// <param name="stream">One of <see cref="Events.PastStreams"/>.</param>
+    /// <param name="stream">One of <see cref="Events.HistoryStreams"/>.</param>
     /// <param name="query">The query.</param>
     /// <param name="cancel">Cancels the query.</param>
-    Task<HistoryAnswer> Past(string stream, HistoryQuery query, CancellationToken cancel);
+    Task<HistoryAnswer> QueryHistory(string stream, HistoryQuery query, CancellationToken cancel);
 }

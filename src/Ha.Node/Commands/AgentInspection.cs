@@ -13,7 +13,7 @@ namespace Ha.Node.Commands;
 /// programs and the watchdog.</summary>
 internal static class AgentInspection
 {
-    private const int AtOnce = 4;
+    private const int MaxConcurrentQueries = 4;
 
     /// <summary>Returns the file with this host's diagnostics added. As with any other error, an error found here makes
     /// the configuration unusable.</summary>
@@ -29,21 +29,22 @@ internal static class AgentInspection
 
         var primitives = Primitives(configuration).Where(primitive =>
             primitive.Agent is { } agent && !FencingDevices.IsWatchdog(agent)).ToList();
-        var known = await Ask(primitives, settings, cancel);
+        var known = await QueryMetadata(primitives, settings, cancel);
         var secrets = settings.OpenSecrets();
         var found = primitives
-            .SelectMany(primitive => Judge(primitive, known[primitive.Agent!]).Concat(Missing(primitive, secrets)))
+            .SelectMany(primitive => CheckParameters(primitive, known[primitive.Agent!]).Concat(
+                MissingSecrets(primitive, secrets)))
             .ToList();
-        found.AddRange(await Hosts(configuration, primitives, secrets, settings.Name, cancel));
+        found.AddRange(await InspectHost(configuration, primitives, secrets, settings.Name, cancel));
         found.AddRange(MissingAlerts(configuration, settings.Name));
-        found.AddRange(HostWatchdog.Missing(configuration, settings));
+        found.AddRange(HostWatchdog.Check(configuration, settings));
         var isWrong = found.Any(item => item.Severity == Severity.Error);
         return new ClusterFile(isWrong ? null : configuration, [.. read.Diagnostics, .. found]);
     }
 
     // Runs the built-in agents' host checks. They are skipped without root, and on a host that is not a cluster node
     // and so runs no databases.
-    private static async Task<IReadOnlyList<Diagnostic>> Hosts(
+    private static async Task<IReadOnlyList<Diagnostic>> InspectHost(
         Configuration configuration, List<Primitive> primitives, SecretStore secrets, string self,
         CancellationToken cancel)
     {
@@ -87,12 +88,12 @@ internal static class AgentInspection
         var diagnostics = new DiagnosticList();
         foreach (var alert in configuration.Nodes.Any(node => node.Name == self) ? configuration.Alerts : [])
         {
-            var isSilent = !TimedLook.Try(alert.Path, () => File.Exists(alert.Path), out var isThere);
+            var isSilent = !StatWithTimeout.Try(alert.Path, () => File.Exists(alert.Path), out var isThere);
             if (!isThere)
             {
                 diagnostics.Warning(
                     "HA2155", new Position(alert.Origin.File ?? "", alert.Origin.Line, alert.Origin.Column),
-                    isSilent ? $"alert '{alert.Id}': {alert.Path} on {self} {TimedLook.NoAnswer}"
+                    isSilent ? $"alert '{alert.Id}': {alert.Path} on {self} {StatWithTimeout.NoAnswer}"
                         : $"alert '{alert.Id}': there is no program {alert.Path} on {self}: nobody would be told",
                     "put it on every node; /usr/share/ha/alerts/smtp writes mails");
             }
@@ -101,16 +102,16 @@ internal static class AgentInspection
         return diagnostics.Items;
     }
 
-    private static async Task<Dictionary<AgentName, AgentDescription>> Ask(
+    private static async Task<Dictionary<AgentName, AgentDescription>> QueryMetadata(
         List<Primitive> primitives, NodeSettings settings, CancellationToken cancel)
     {
         var descriptions = new AgentDescriptions(
-            settings.OcfRoot, settings.FenceFolder, settings.InitFolder, settings.RunFolder)
+            settings.OcfRoot, settings.FenceDirectory, settings.InitDirectory, settings.RunDirectory)
         {
             BuiltIn = agent => BuiltInAgents.Catalog.Find(agent)?.Metadata,
         };
         var known = new Dictionary<AgentName, AgentDescription>();
-        foreach (var chunk in primitives.Select(primitive => primitive.Agent!).Distinct().Chunk(AtOnce))
+        foreach (var chunk in primitives.Select(primitive => primitive.Agent!).Distinct().Chunk(MaxConcurrentQueries))
         {
             var answers = await Task.WhenAll(chunk.Select(agent =>
                 descriptions.Of(agent, AgentDescriptions.DefaultTimeout, cancel)));
@@ -123,7 +124,7 @@ internal static class AgentInspection
         return known;
     }
 
-    private static IReadOnlyList<Diagnostic> Judge(Primitive primitive, AgentDescription description)
+    private static IReadOnlyList<Diagnostic> CheckParameters(Primitive primitive, AgentDescription description)
     {
         var diagnostics = new DiagnosticList();
         var at = new Position(primitive.Origin.File ?? "", primitive.Origin.Line, primitive.Origin.Column);
@@ -146,7 +147,7 @@ internal static class AgentInspection
     }
 
     // Skipped for non-root users, who cannot read the secret store.
-    private static IReadOnlyList<Diagnostic> Missing(Primitive primitive, SecretStore secrets)
+    private static IReadOnlyList<Diagnostic> MissingSecrets(Primitive primitive, SecretStore secrets)
     {
         var diagnostics = new DiagnosticList();
         foreach (var pair in Environment.IsPrivilegedProcess ? primitive.Parameters.SelectMany(set => set.Values) : [])

@@ -35,7 +35,7 @@ internal static class AlertCommands
         var alerts = cib.Configuration.Alerts;
         if (name is not null && !alerts.Any(alert => alert.Id == name))
         {
-            return call.Fail(ExitCode.NoSuchObject, CibNames.Missing("alert", name, [.. alerts.Select(alert => alert.Id)]));
+            return call.Fail(ExitCode.NoSuchObject, NameLookup.Missing("alert", name, [.. alerts.Select(alert => alert.Id)]));
         }
 
         if (alerts.IsEmpty)
@@ -43,21 +43,21 @@ internal static class AlertCommands
             return call.Fail(ExitCode.NoSuchObject, "no alert is configured: alerts { } in the cluster file");
         }
 
-        var (code, settings) = RunCommand.ReadFile(call, null);
+        var (code, settings) = RunCommand.ReadSettings(call, null);
         if (settings is null)
         {
             return code;
         }
 
         using var receivers = new AlertReceivers(settings.OpenSecrets(), call.Error.WriteLine);
-        var reply = await Tell(
+        var reply = await SendTest(
             receivers, alerts.Where(alert => name is null || alert.Id == name), cib, state.Node, cancel);
         call.Print(reply, ReplyJson.Default.AlertTestReply, TextOf);
         return reply.Results.All(result => result.Trouble.Length == 0) ? ExitCode.Ok : ExitCode.Failed;
     }
 
     /// <summary>Sends a test notification to every recipient of the given alerts.</summary>
-    internal static async Task<AlertTestReply> Tell(
+    internal static async Task<AlertTestReply> SendTest(
         IAlertReceiver receiver, IEnumerable<Alert> alerts, Cib cib, string node, CancellationToken cancel)
     {
         var now = TimeProvider.System.GetUtcNow();
@@ -65,10 +65,10 @@ internal static class AlertCommands
             [new("desc", "well: this is a test of the cluster's alerts")]));
         var calls = alerts.SelectMany(alert => alert.Recipients.DefaultIfEmpty("").Select(async recipient =>
         {
-            var answer = await receiver.Tell(
-                AlertNotice.Of(alert, recipient, new AlertEntry(0, happened, now, now.ToUnixTimeSeconds()), cib),
+            var answer = await receiver.Send(
+                AlertNotification.Of(alert, recipient, new AlertEntry(0, happened, now, now.ToUnixTimeSeconds()), cib),
                 cancel);
-            return new AlertTestResultReply(alert.Id, recipient, answer.Trouble);
+            return new AlertTestResultReply(alert.Id, recipient, answer.Error);
         }));
         return new AlertTestReply { From = node, Results = await Task.WhenAll(calls) };
     }

@@ -9,7 +9,7 @@ namespace Ha.Node.Commands;
 /// <summary>The <c>ha backup</c> and <c>ha restore</c> commands.</summary>
 internal static class BackupCommands
 {
-    private const string HostFolder = "/etc/ha";
+    private const string ConfigDirectory = "/etc/ha";
     private const long MaxBytes = 256 * 1024 * 1024;
 
     public static void AddTo(RootCommand root)
@@ -42,7 +42,7 @@ internal static class BackupCommands
                 return call.Fail(error!);
             }
 
-            var (code, settings) = RunCommand.ReadFile(call, null);
+            var (code, settings) = RunCommand.ReadSettings(call, null);
             if (settings is null)
             {
                 return code;
@@ -50,7 +50,7 @@ internal static class BackupCommands
 
             var name = cib.Configuration.ClusterName is { Length: > 0 } cluster ? cluster : "cluster";
             var path = parsed.GetValue(file) ?? $"ha-{name}.tar";
-            var archive = BackupFile.Of(cib, HostFolder, settings.StateFolder, TimeProvider.System.GetUtcNow());
+            var archive = BackupFile.Of(cib, ConfigDirectory, settings.StateDirectory, TimeProvider.System.GetUtcNow());
             if (PrivateFile.Write(path, archive) is { Length: > 0 } why)
             {
                 return call.Fail(ExitCode.Failed, $"{path} cannot be written: {why}");
@@ -83,7 +83,7 @@ internal static class BackupCommands
             try
             {
                 using var stream = File.OpenRead(path);
-                bytes = ClusterFileInput.Bounded(stream, path, MaxBytes);
+                bytes = ClusterFileInput.ReadBounded(stream, path, MaxBytes);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
@@ -96,7 +96,7 @@ internal static class BackupCommands
             }
 
             return parsed.GetValue(host)
-                ? PutBack(call, files, parsed.GetValue(flags.Yes), parsed.GetValue(flags.DryRun))
+                ? RestoreHostFiles(call, files, parsed.GetValue(flags.Yes), parsed.GetValue(flags.DryRun))
                 : await ChangeRun.Submit(
                     parsed, flags, cancel, null, static _ => null,
                     (reason, _) => change! with { Reason = reason.Length > 0 ? reason : $"from the backup {Path.GetFileName(path)}" });
@@ -104,9 +104,10 @@ internal static class BackupCommands
         return command;
     }
 
-    private static int PutBack(Invocation call, IReadOnlyList<BackedUpFile> files, bool isForced, bool isDryRun)
+    private static int RestoreHostFiles(
+        Invocation call, IReadOnlyList<BackedUpFile> files, bool isForced, bool isDryRun)
     {
-        var (code, settings) = RunCommand.ReadFile(call, null);
+        var (code, settings) = RunCommand.ReadSettings(call, null);
         if (settings is null)
         {
             return code;
@@ -115,9 +116,9 @@ internal static class BackupCommands
         var places = files.Select(file => (File: file, Path: Path.Combine(
             file.Place switch
             {
-                BackupPlace.Secrets => Path.Combine(settings.StateFolder, "secrets"),
-                BackupPlace.State => settings.StateFolder,
-                _ => HostFolder,
+                BackupLocation.Secrets => Path.Combine(settings.StateDirectory, "secrets"),
+                BackupLocation.State => settings.StateDirectory,
+                _ => ConfigDirectory,
             },
             file.Name))).ToList();
         var others = places
@@ -132,7 +133,7 @@ internal static class BackupCommands
 
         foreach (var (file, path) in places)
         {
-            if (!isDryRun && Put(file, path) is { Length: > 0 } error)
+            if (!isDryRun && RestoreFile(file, path) is { Length: > 0 } error)
             {
                 return call.Fail(ExitCode.Failed, $"{path} cannot be written: {error}");
             }
@@ -143,7 +144,7 @@ internal static class BackupCommands
         return ExitCode.Ok;
     }
 
-    private static string Put(BackedUpFile file, string path)
+    private static string RestoreFile(BackedUpFile file, string path)
     {
         try
         {

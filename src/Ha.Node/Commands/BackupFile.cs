@@ -12,17 +12,17 @@ internal static class BackupFile
     /// <summary>The maximum size of a file read from the archive.</summary>
     private const long MaxBytes = 64 * 1024 * 1024;
     private const int MaxEntries = 10_000;
-    private const string Exact = "configuration";
-    private const string Source = "cluster.conf";
-    private const string HostFolder = "host/";
-    private const string SecretFolder = "secrets/";
-    private const string StateFolder = "state/";
+    private const string ConfigurationEntry = "configuration";
+    private const string SourceEntry = "cluster.conf";
+    private const string HostPrefix = "host/";
+    private const string SecretsPrefix = "secrets/";
+    private const string StatePrefix = "state/";
 
     // The web UI's sign-in tokens and TLS certificate. The rest of the state directory is cluster state and is not
     // backed up.
     private static readonly string[] s_stateFiles = ["page-tokens.json", "page.pem"];
 
-    private const UnixFileMode Own = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     /// <summary>Creates the archive.</summary>
     /// <param name="cib">The current CIB.</param>
@@ -36,13 +36,13 @@ internal static class BackupFile
         using (var archive = new TarWriter(bytes, leaveOpen: true))
         {
             var change = new CibChange.SetConfiguration(cib.Configuration, cib.SourceText, null, "");
-            Add(archive, Exact, CibCodec.Encode(change), Own, now);
-            Add(archive, Source, Encoding.UTF8.GetBytes(cib.SourceText), Own, now);
+            Add(archive, ConfigurationEntry, CibCodec.Encode(change), OwnerOnly, now);
+            Add(archive, SourceEntry, Encoding.UTF8.GetBytes(cib.SourceText), OwnerOnly, now);
             var secrets = Path.Combine(stateFolder, "secrets");
             foreach (var (folder, prefix, files) in (ReadOnlySpan<(string, string, IEnumerable<string>)>)
             [
-                (hostFolder, HostFolder, Files(hostFolder)), (secrets, SecretFolder, Files(secrets)),
-                (stateFolder, StateFolder,
+                (hostFolder, HostPrefix, Files(hostFolder)), (secrets, SecretsPrefix, Files(secrets)),
+                (stateFolder, StatePrefix,
                     s_stateFiles.Select(name => Path.Combine(stateFolder, name)).Where(File.Exists)),
             ])
             {
@@ -82,7 +82,7 @@ internal static class BackupFile
                 }
 
                 var content = entry.DataStream is { Length: <= MaxBytes } stream ? Bytes(stream) : [];
-                if (entry.Name == Exact)
+                if (entry.Name == ConfigurationEntry)
                 {
                     if (!CibCodec.TryDecode(content, out CibChange? decoded, out var error)
                         || decoded is not CibChange.SetConfiguration configuration)
@@ -110,18 +110,18 @@ internal static class BackupFile
     {
         var (prefix, place) = entry.Name.Split('/')[0] switch
         {
-            "host" => (HostFolder, BackupPlace.Host),
-            "secrets" => (SecretFolder, BackupPlace.Secrets),
-            "state" => (StateFolder, BackupPlace.State),
-            _ => (entry.Name, BackupPlace.Host),
+            "host" => (HostPrefix, BackupLocation.Host),
+            "secrets" => (SecretsPrefix, BackupLocation.Secrets),
+            "state" => (StatePrefix, BackupLocation.State),
+            _ => (entry.Name, BackupLocation.Host),
         };
         var name = entry.Name.Length > prefix.Length ? entry.Name[prefix.Length..] : "";
 
         // The archive is untrusted, so reject names that would escape the destination directory.
         return name.Length > 0 && !name.Split('/').Any(part => part is "" or "." or "..")
-            && (place != BackupPlace.State || s_stateFiles.Contains(name))
+            && (place != BackupLocation.State || s_stateFiles.Contains(name))
             && entry.EntryType is TarEntryType.RegularFile or TarEntryType.V7RegularFile
-                ? new BackedUpFile(place, name, [], Own) : null;
+                ? new BackedUpFile(place, name, [], OwnerOnly) : null;
     }
 
     private static IEnumerable<string> Files(string folder) =>
@@ -145,7 +145,7 @@ internal static class BackupFile
 }
 
 /// <summary>The directory in which a backed-up file belongs.</summary>
-internal enum BackupPlace
+internal enum BackupLocation
 {
     /// <summary>The configuration directory, /etc/ha.</summary>
     Host,
@@ -162,4 +162,4 @@ internal enum BackupPlace
 /// <param name="Name">The path relative to that directory.</param>
 /// <param name="Bytes">The content.</param>
 /// <param name="Mode">The file permissions.</param>
-internal sealed record BackedUpFile(BackupPlace Place, string Name, byte[] Bytes, UnixFileMode Mode);
+internal sealed record BackedUpFile(BackupLocation Place, string Name, byte[] Bytes, UnixFileMode Mode);

@@ -20,7 +20,7 @@ namespace Ha.Node.Commands;
 internal static class ClusterCommands
 {
     // Poll for 30 s; the daemon normally starts in about a second.
-    private const int MostTries = 150;
+    private const int MaxAttempts = 150;
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(200);
 
     public static void AddTo(RootCommand root) => root.Add(new Command("cluster", "Make a cluster, or join one")
@@ -34,13 +34,13 @@ internal static class ClusterCommands
 
     /// <summary>Parses NAME=ADDRESS[,ADDRESS...].</summary>
     /// <returns>The node, without an ID yet, or an error.</returns>
-    public static (EngineNode? Node, string Error) NodeOf(string text)
+    public static (EngineNode? Node, string Error) ParseNode(string text)
     {
         var cut = text.IndexOf('=', StringComparison.Ordinal);
         var name = cut < 0 ? text : text[..cut];
         if (NameChecks.Problem(name) is { } problem)
         {
-            return (null, $"'{NameChecks.Shown(name)}' cannot be a name: {problem}; {NameChecks.Fix}");
+            return (null, $"'{NameChecks.ForDisplay(name)}' cannot be a name: {problem}; {NameChecks.Fix}");
         }
 
         var addresses = cut < 0 ? [] : text[(cut + 1)..].Split(',');
@@ -73,11 +73,11 @@ internal static class ClusterCommands
             invited.Add(new InvitationReply(guest.Name, token.ToString()));
         }
 
-        return Tell(call, list, invited);
+        return PrintMembership(call, list, invited);
     }
 
     /// <summary>Prints the join commands for the invited nodes. JSON output also includes the node list.</summary>
-    public static int Tell(Invocation call, NodeList list, IReadOnlyList<InvitationReply> invited)
+    public static int PrintMembership(Invocation call, NodeList list, IReadOnlyList<InvitationReply> invited)
     {
         var reply = new MembershipReply { Nodes = [.. list.Nodes.Select(node => node.Name)], Invited = invited };
         call.Print(reply, ReplyJson.Default.MembershipReply, told => string.Concat(told.Invited.Select(guest =>
@@ -102,13 +102,13 @@ internal static class ClusterCommands
         command.SetAction(async (parsed, cancel) =>
         {
             var call = CommandRoot.InvocationOf(parsed);
-            var (code, settings) = RunCommand.ReadFile(call, parsed.GetValue(config));
+            var (code, settings) = RunCommand.ReadSettings(call, parsed.GetValue(config));
             if (settings is null)
             {
                 return code;
             }
 
-            var read = (parsed.GetValue(nodes) ?? []).Select(NodeOf).ToList();
+            var read = (parsed.GetValue(nodes) ?? []).Select(ParseNode).ToList();
             if (read.Find(node => node.Node is null) is { Error.Length: > 0 } wrong)
             {
                 return call.Fail(ExitCode.Usage, wrong.Error);
@@ -127,16 +127,16 @@ internal static class ClusterCommands
 
     // Starts ha.service and waits for the daemon, so that it is up when the next node joins. A non-default node.conf
     // indicates a test setup, for which the service is not started.
-    private static async Task<string> Begin(Invocation call, string config, CancellationToken cancel)
+    private static async Task<string> StartDaemon(Invocation call, string config, CancellationToken cancel)
     {
-        if (config != NodeFile.DefaultPath || !await UnitStart.Begin(cancel))
+        if (config != NodeFile.DefaultPath || !await UnitStart.EnableAndRestart(cancel))
         {
-            return $"next here: {UnitStart.ByHand}";
+            return $"next here: {UnitStart.ManualCommand}";
         }
 
         using var client = call.Connect();
         using var timer = new PeriodicTimer(s_interval);
-        for (var tries = 0; tries < MostTries; tries++)
+        for (var tries = 0; tries < MaxAttempts; tries++)
         {
             await timer.WaitForNextTickAsync(cancel);
             var answer = await client.Get("v1/status", ReplyJson.Default.StatusReply, cancel);
@@ -152,7 +152,7 @@ internal static class ClusterCommands
     private static async Task<int> Make(
         Invocation call, NodeSettings settings, string config, NodeList list, CancellationToken cancel)
     {
-        if (NodeListChecks.Mistake(list) is { Length: > 0 } mistake)
+        if (NodeListChecks.FirstError(list) is { Length: > 0 } mistake)
         {
             return call.Fail(ExitCode.Usage, mistake);
         }
@@ -164,13 +164,14 @@ internal static class ClusterCommands
         }
 
         var error = Refusal(settings);
-        error = error.Length > 0 ? error : Keep(settings, config, here.Name, list, ClusterKey.Write(ClusterKey.Draw()));
+        error = error.Length > 0 ? error : SaveFiles(
+            settings, config, here.Name, list, ClusterKey.Write(ClusterKey.Generate()));
         if (error.Length > 0)
         {
             return call.Fail(ExitCode.Refused, error);
         }
 
-        call.Note($"this host is {here.Name} of a cluster of {list.Nodes.Count}; {await Begin(call, config, cancel)}");
+        call.Note($"this host is {here.Name} of a cluster of {list.Nodes.Count}; {await StartDaemon(call, config, cancel)}");
         return Invite(call, settings, list, here, list.Nodes.Where(node => node != here));
     }
 
@@ -182,7 +183,7 @@ internal static class ClusterCommands
         command.SetAction(async (parsed, cancel) =>
         {
             var call = CommandRoot.InvocationOf(parsed);
-            var (code, settings) = RunCommand.ReadFile(call, parsed.GetValue(config));
+            var (code, settings) = RunCommand.ReadSettings(call, parsed.GetValue(config));
             if (settings is null)
             {
                 return code;
@@ -198,20 +199,20 @@ internal static class ClusterCommands
             var error = Refusal(settings);
             var path = parsed.GetValue(config) ?? NodeFile.DefaultPath;
             var joined = new NodeList();
-            string Take(JoinGift gift)
+            string Take(JoinData gift)
             {
                 joined = gift.Nodes;
-                return Keep(settings, path, token.Node, gift.Nodes, gift.Key);
+                return SaveFiles(settings, path, token.Node, gift.Nodes, gift.Key);
             }
 
-            error = error.Length > 0 ? error : await JoinCall.Ask(token, Take, cancel);
+            error = error.Length > 0 ? error : await JoinProtocol.Join(token, Take, cancel);
             if (error.Length > 0)
             {
                 return call.Fail(ExitCode.Refused, error);
             }
 
-            call.Note($"this host is {token.Node} now; {await Begin(call, path, cancel)}");
-            return Tell(call, joined, []);
+            call.Note($"this host is {token.Node} now; {await StartDaemon(call, path, cancel)}");
+            return PrintMembership(call, joined, []);
         });
         return command;
     }
@@ -226,15 +227,15 @@ internal static class ClusterCommands
     };
 
     // The node list is written last, because the engine does not start without it and so never sees a partial setup.
-    private static string Keep(NodeSettings settings, string config, string name, NodeList list, string key)
+    private static string SaveFiles(NodeSettings settings, string config, string name, NodeList list, string key)
     {
-        var error = KeepSettings(settings, config, name);
+        var error = SaveSettings(settings, config, name);
         error = error.Length > 0 ? error : PrivateFile.Write(settings.KeyFile, key);
         return error.Length > 0 ? error : PrivateFile.Write(settings.NodesFile, NodesFile.Write(list));
     }
 
     // Preserves the existing node.conf and appends only the settings that must change.
-    private static string KeepSettings(NodeSettings settings, string config, string name)
+    private static string SaveSettings(NodeSettings settings, string config, string name)
     {
         var text = new StringBuilder();
         text.Append(settings.Engine == "embedded" ? "" : "engine = embedded\n");

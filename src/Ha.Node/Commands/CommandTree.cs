@@ -17,7 +17,7 @@ internal static class CommandTree
 {
     // The daemon builds the tree once. The global options are static and keep a reference to every tree that they were
     // added to, so each further tree would leak about 120 KB.
-    private static readonly Lazy<CommandRoot> s_answering = new(Build);
+    private static readonly Lazy<CommandRoot> s_inProcessTree = new(Build);
 
     /// <summary>Runs a command line on the console and returns its exit code.</summary>
     public static Task<int> Run(string[] args) => Run(args, Console.Out, Console.Error);
@@ -27,8 +27,8 @@ internal static class CommandTree
         CommandRunner.Run(Build(), args, output, error);
 
     /// <summary>Runs a command line inside the daemon, on behalf of an API client.</summary>
-    public static Task<int> Answer(string[] args, AnsweredCall call) =>
-        CommandRunner.Answer(s_answering.Value, args, call);
+    public static Task<int> RunInProcess(string[] args, InProcessInvocation call) =>
+        CommandRunner.Answer(s_inProcessTree.Value, args, call);
 
     /// <summary>Builds the tree. <c>ha --help</c> lists the commands in this order.</summary>
     public static CommandRoot Build()

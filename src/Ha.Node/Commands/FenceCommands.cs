@@ -38,7 +38,7 @@ internal static class FenceCommands
         {
             node, file,
         };
-        command.SetAction((parsed, cancel) => InCib(parsed, node, file, cancel, (call, found, only) =>
+        command.SetAction((parsed, cancel) => WithCib(parsed, node, file, cancel, (call, found, only) =>
         {
             var reply = FenceView.Targets(found.Cib.Configuration, only);
             call.Print(reply, ReplyJson.Default.FenceTargetsReply, FenceText.Targets);
@@ -51,7 +51,7 @@ internal static class FenceCommands
     {
         var (node, file) = (Node("Only those for this node"), File());
         var command = new Command("levels", "The levels as they are written, and whom each is for") { node, file };
-        command.SetAction((parsed, cancel) => InCib(parsed, node, file, cancel, (call, found, only) =>
+        command.SetAction((parsed, cancel) => WithCib(parsed, node, file, cancel, (call, found, only) =>
         {
             var reply = FenceView.Levels(found.Cib.Configuration, only);
             call.Print(reply, ReplyJson.Default.FenceLevelsReply, FenceText.Levels);
@@ -64,7 +64,7 @@ internal static class FenceCommands
     {
         var node = Node("Only this node's");
         var command = new Command("history", "Who was fenced when, by which device, and why") { node };
-        command.SetAction((parsed, cancel) => InCib(parsed, node, null, cancel, (call, found, only) =>
+        command.SetAction((parsed, cancel) => WithCib(parsed, node, null, cancel, (call, found, only) =>
         {
             call.Print(FenceView.History(found.Cib, only), ReplyJson.Default.FenceHistoryReply, FenceText.History);
             return Task.FromResult(ExitCode.Ok);
@@ -79,17 +79,18 @@ internal static class FenceCommands
         {
             node, file,
         };
-        command.SetAction((parsed, cancel) => InCib(parsed, node, file, cancel, async (call, found, only) =>
+        command.SetAction((parsed, cancel) => WithCib(parsed, node, file, cancel, async (call, found, only) =>
         {
-            var (code, settings) = RunCommand.ReadFile(call, null);
+            var (code, settings) = RunCommand.ReadSettings(call, null);
             if (settings is null)
             {
                 return code;
             }
 
             var test = new FenceTest(
-                new FenceAgents(settings.FenceFolder, settings.OpenSecrets()),
-                new AgentDescriptions(settings.OcfRoot, settings.FenceFolder, settings.InitFolder, settings.RunFolder));
+                new FenceAgents(settings.FenceDirectory, settings.OpenSecrets()),
+                new AgentDescriptions(
+                    settings.OcfRoot, settings.FenceDirectory, settings.InitDirectory, settings.RunDirectory));
             var reply = await test.Run(found.Cib.Configuration, only, found.Self, found.Online, cancel);
             call.Print(reply, ReplyJson.Default.FenceTestReply, FenceText.Test);
             return reply.Good ? ExitCode.Ok : ExitCode.Failed;
@@ -97,22 +98,22 @@ internal static class FenceCommands
         return command;
     }
 
-    private static async Task<int> InCib(
+    private static async Task<int> WithCib(
         ParseResult parsed, Argument<string> node, Option<string>? file, CancellationToken cancel,
-        Func<Invocation, Found, string?, Task<int>> work)
+        Func<Invocation, FenceCommandInput, string?, Task<int>> work)
     {
         var call = CommandRoot.InvocationOf(parsed);
         var (found, code) = file is not null && parsed.GetValue(file) is { } path
-            ? InFile(call, path)
-            : await InCluster(call, cancel);
+            ? LoadFromFile(call, path)
+            : await LoadFromCluster(call, cancel);
         var only = parsed.GetValue(node);
         return found is null ? code
-            : only is not null && CibNames.UnknownNode(found.Cib, only) is { } mistake
+            : only is not null && NameLookup.UnknownNode(found.Cib, only) is { } mistake
             ? call.Fail(ExitCode.NoSuchObject, mistake)
             : await work(call, found, only);
     }
 
-    private static (Found? Found, int Code) InFile(Invocation call, string path)
+    private static (FenceCommandInput? Found, int Code) LoadFromFile(Invocation call, string path)
     {
         var input = ClusterFileInput.Read(path, null, call.Root.Agents);
         if (input.File is not { } read)
@@ -126,10 +127,12 @@ internal static class FenceCommands
             return (null, ExitCode.BadConfiguration);
         }
 
-        return (new Found(Cib.Empty with { Configuration = configuration }, Environment.MachineName, []), ExitCode.Ok);
+        return (new FenceCommandInput(Cib.Empty with { Configuration = configuration }, Environment.MachineName, []),
+            ExitCode.Ok);
     }
 
-    private static async Task<(Found? Found, int Code)> InCluster(Invocation call, CancellationToken cancel)
+    private static async Task<(FenceCommandInput? Found, int Code)> LoadFromCluster(
+        Invocation call, CancellationToken cancel)
     {
         using var client = call.Connect();
         var (state, cib, error) = await client.ReadCib(cancel);
@@ -141,12 +144,12 @@ internal static class FenceCommands
         var status = await client.Get("v1/status", ReplyJson.Default.StatusReply, cancel);
         var online = status.Value?.Nodes.Where(node => node.State is "online" or "drained" or "maintenance")
             .Select(node => node.Name).ToList() ?? [];
-        return (new Found(cib, state.Node, online), ExitCode.Ok);
+        return (new FenceCommandInput(cib, state.Node, online), ExitCode.Ok);
     }
 
     /// <summary>The input of a fence command.</summary>
     /// <param name="Cib">The configuration and the fencing history.</param>
     /// <param name="Self">This host's node name.</param>
     /// <param name="Online">The nodes known to be powered on.</param>
-    private sealed record Found(Cib Cib, string Self, IReadOnlyList<string> Online);
+    private sealed record FenceCommandInput(Cib Cib, string Self, IReadOnlyList<string> Online);
 }

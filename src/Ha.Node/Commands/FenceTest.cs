@@ -14,7 +14,7 @@ namespace Ha.Node.Commands;
 internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descriptions)
 {
     /// <summary>The number of devices queried in parallel. Each device receives one query at a time.</summary>
-    private const int AtOnce = 4;
+    private const int MaxConcurrentDevices = 4;
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(20);
 
@@ -34,9 +34,9 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
             .Concat(only is null ? FencingDevices.All(configuration) : [])
             .DistinctBy(device => device.Id).OrderBy(device => device.Id, StringComparer.Ordinal).ToList();
         var probes = new List<FenceProbeReply>();
-        foreach (var chunk in devices.Chunk(AtOnce))
+        foreach (var chunk in devices.Chunk(MaxConcurrentDevices))
         {
-            var answers = await Task.WhenAll(chunk.Select(device => Ask(
+            var answers = await Task.WhenAll(chunk.Select(device => ProbeDevice(
                 device, [.. nodes.Where(name => uses[name].Any(attempt => attempt.Any(one => one.Id == device.Id)))],
                 cancel)));
             probes.AddRange(answers.SelectMany(answer => answer));
@@ -52,7 +52,7 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
         };
     }
 
-    private async Task<List<FenceProbeReply>> Ask(Primitive device, string[] nodes, CancellationToken cancel)
+    private async Task<List<FenceProbeReply>> ProbeDevice(Primitive device, string[] nodes, CancellationToken cancel)
     {
         if (FencingDevices.IsWatchdog(device))
         {
@@ -60,21 +60,22 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
                 device, node, "unasked", TimeSpan.Zero, "nothing is switched: its own watchdog restarts it when it is lost"))];
         }
 
-        var probes = new List<FenceProbeReply> { await Ask(device, "monitor", "", cancel) };
+        var probes = new List<FenceProbeReply> { await RunAction(device, "monitor", "", cancel) };
         var description = await descriptions.Of(device.Agent!, AgentDescriptions.DefaultTimeout, cancel);
         var canSay = description is not AgentDescription.Known { Metadata.Actions: { IsEmpty: false } actions }
             || actions.Any(action => action.Name == "status");
         foreach (var node in nodes)
         {
             probes.Add(canSay
-                ? await Ask(device, "status", node, cancel)
+                ? await RunAction(device, "status", node, cancel)
                 : Reply(device, node, "unasked", TimeSpan.Zero, "its agent cannot say whether a node is on"));
         }
 
         return probes;
     }
 
-    private async Task<FenceProbeReply> Ask(Primitive device, string action, string node, CancellationToken cancel)
+    private async Task<FenceProbeReply> RunAction(
+        Primitive device, string action, string node, CancellationToken cancel)
     {
         var parameters = FencingDevices.ParametersOf(device);
         var result = await agents.Run(

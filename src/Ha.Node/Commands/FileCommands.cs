@@ -121,7 +121,7 @@ internal static class FileCommands
             }
 
             var lines = ConfigurationDiff.Of(
-                cib.Configuration, EditedConfiguration.WithMade(cib.Configuration, configuration));
+                cib.Configuration, EditedConfiguration.WithCibadminConstraints(cib.Configuration, configuration));
             call.Print(
                 new PlanReply
                 {
@@ -172,7 +172,7 @@ internal static class FileCommands
 #pragma warning disable RS0030 // The command line's time is the time of day.
             var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
 #pragma warning restore RS0030
-            configuration = EditedConfiguration.WithMade(cib.Configuration, configuration);
+            configuration = EditedConfiguration.WithCibadminConstraints(cib.Configuration, configuration);
             var change = new CibChange.SetConfiguration(
                 configuration, input.Text, parsed.GetValue(expected), parsed.GetValue(flags.Reason) ?? "");
             var lines = ConfigurationDiff.Of(cib.Configuration, configuration);

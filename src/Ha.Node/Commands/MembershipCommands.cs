@@ -29,7 +29,7 @@ internal static class MembershipCommands
                     : ClusterCommands.Invite(call, settings, list, here, [again]);
             }
 
-            var (added, error) = ClusterCommands.NodeOf(text);
+            var (added, error) = ClusterCommands.ParseNode(text);
             if (added is null)
             {
                 return call.Fail(ExitCode.Usage, error);
@@ -37,7 +37,7 @@ internal static class MembershipCommands
 
             var guest = added with { Id = list.LastId + 1, Votes = parsed.GetValue(votes) };
             var next = list with { Revision = list.Revision + 1, LastId = guest.Id, Nodes = list.Nodes.Add(guest) };
-            var code = Keep(call, settings, next, status);
+            var code = SaveNodeList(call, settings, next, status);
             return code == ExitCode.Ok ? ClusterCommands.Invite(call, settings, next, here, [guest]) : code;
         }, cancel));
         return command;
@@ -71,14 +71,14 @@ internal static class MembershipCommands
                 Revision = list.Revision + 1,
                 Nodes = list.Nodes.Where(node => node.Name != gone).ToValueList(),
             };
-            var code = Keep(call, settings, next, status);
+            var code = SaveNodeList(call, settings, next, status);
             if (code != ExitCode.Ok)
             {
                 return code;
             }
 
             call.Note($"{gone} is removed; where cluster.conf names it, take it out there, too, and run ha apply");
-            return ClusterCommands.Tell(call, next, []);
+            return ClusterCommands.PrintMembership(call, next, []);
         }, cancel));
         return command;
     }
@@ -88,7 +88,7 @@ internal static class MembershipCommands
         Func<Invocation, NodeSettings, NodeList, EngineNode, StatusReply, int> change, CancellationToken cancel)
     {
         var call = CommandRoot.InvocationOf(parsed);
-        var (code, settings) = RunCommand.ReadFile(call, parsed.GetValue(config));
+        var (code, settings) = RunCommand.ReadSettings(call, parsed.GetValue(config));
         if (settings is null)
         {
             return code;
@@ -118,9 +118,9 @@ internal static class MembershipCommands
 
     // Saves the node list, which requires quorum. Changing one node at a time makes the old and new majorities overlap,
     // which prevents split brain.
-    private static int Keep(Invocation call, NodeSettings settings, NodeList list, StatusReply status)
+    private static int SaveNodeList(Invocation call, NodeSettings settings, NodeList list, StatusReply status)
     {
-        if (NodeListChecks.Mistake(list) is { Length: > 0 } mistake)
+        if (NodeListChecks.FirstError(list) is { Length: > 0 } mistake)
         {
             return call.Fail(ExitCode.Usage, mistake);
         }

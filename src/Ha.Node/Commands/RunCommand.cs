@@ -27,7 +27,7 @@ internal static class RunCommand
         command.SetAction(async (parsed, cancel) =>
         {
             var call = CommandRoot.InvocationOf(parsed);
-            var (code, read) = ReadFile(call, parsed.GetValue(config));
+            var (code, read) = ReadSettings(call, parsed.GetValue(config));
             if (read is not { } file)
             {
                 return code;
@@ -37,8 +37,8 @@ internal static class RunCommand
             var settings = file with
             {
                 Name = parsed.GetValue(name) ?? file.Name,
-                StateFolder = parsed.GetValue(state) ?? file.StateFolder,
-                ToolFolder = parsed.GetValue(tools) ?? file.ToolFolder,
+                StateDirectory = parsed.GetValue(state) ?? file.StateDirectory,
+                ToolDirectory = parsed.GetValue(tools) ?? file.ToolDirectory,
                 AllowPlaintextRing = parsed.GetValue(plaintext) || file.AllowPlaintextRing,
                 Debug = parsed.GetValue(debug) || file.Debug,
                 Socket = call.IsSocketGiven ? call.Socket : file.Socket,
@@ -50,7 +50,7 @@ internal static class RunCommand
 
     /// <summary>Reads node.conf. If no path is given, a missing file yields the default settings.</summary>
     /// <returns>The settings, or null and an exit code after printing the errors.</returns>
-    public static (int Code, NodeSettings? Settings) ReadFile(Invocation call, string? path)
+    public static (int Code, NodeSettings? Settings) ReadSettings(Invocation call, string? path)
     {
         var defaults = new NodeSettings();
         var name = path ?? NodeFile.DefaultPath;
@@ -83,7 +83,7 @@ internal static class RunCommand
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or SocketException)
         {
             return call.Fail(
-                ExitCode.Failed, $"the node cannot start: {e.Message}; it needs root, {settings.StateFolder} and {settings.Socket}");
+                ExitCode.Failed, $"the node cannot start: {e.Message}; it needs root, {settings.StateDirectory} and {settings.Socket}");
         }
     }
 

@@ -31,12 +31,12 @@ internal static class SecretCommands
         var name = Name("Its name: the file says secret://NAME");
         var state = State();
         var command = new Command("set", "Keep a secret on this host; it is read from the standard input") { name, state };
-        command.SetAction(parsed => InStore(parsed, state, (call, store) =>
+        command.SetAction(parsed => WithStore(parsed, state, (call, store) =>
         {
-            var secret = Secret(call);
+            var secret = ReadSecret(call);
             var error = secret is null
                 ? "no secret came on the standard input; write: ha secret set NAME < FILE"
-                : store.Keep(parsed.GetRequiredValue(name), secret);
+                : store.Save(parsed.GetRequiredValue(name), secret);
             if (error.Length > 0)
             {
                 return call.Fail(ExitCode.Failed, error);
@@ -53,7 +53,7 @@ internal static class SecretCommands
     {
         var state = State();
         var command = new Command("list", "Names of the secrets on this host") { state };
-        command.SetAction(parsed => InStore(parsed, state, (call, store) =>
+        command.SetAction(parsed => WithStore(parsed, state, (call, store) =>
             Show(call, store, reply => string.Concat(reply.Names.Select(name => name + "\n")))));
         return command;
     }
@@ -63,22 +63,22 @@ internal static class SecretCommands
         var name = Name("Its name");
         var state = State();
         var command = new Command("remove", "Forget a secret on this host") { name, state };
-        command.SetAction(parsed => InStore(parsed, state, (call, store) =>
-            store.Forget(parsed.GetRequiredValue(name)) is { Length: > 0 } error
+        command.SetAction(parsed => WithStore(parsed, state, (call, store) =>
+            store.Delete(parsed.GetRequiredValue(name)) is { Length: > 0 } error
                 ? call.Fail(ExitCode.NoSuchObject, error)
                 : Show(call, store, _ => "")));
         return command;
     }
 
-    private static int InStore(ParseResult parsed, Option<string> state, Func<Invocation, SecretStore, int> work)
+    private static int WithStore(ParseResult parsed, Option<string> state, Func<Invocation, SecretStore, int> work)
     {
         var call = CommandRoot.InvocationOf(parsed);
         if (parsed.GetValue(state) is { } folder)
         {
-            return work(call, new NodeSettings { StateFolder = folder }.OpenSecrets());
+            return work(call, new NodeSettings { StateDirectory = folder }.OpenSecrets());
         }
 
-        var (code, settings) = RunCommand.ReadFile(call, null);
+        var (code, settings) = RunCommand.ReadSettings(call, null);
         return settings is null ? code : work(call, settings.OpenSecrets());
     }
 
@@ -89,7 +89,7 @@ internal static class SecretCommands
     }
 
     /// <summary>Reads a secret from stdin, without echo on a terminal. Returns null if none is given.</summary>
-    public static string? Secret(Invocation call)
+    public static string? ReadSecret(Invocation call)
     {
         if (Console.IsInputRedirected)
         {

@@ -11,8 +11,8 @@ namespace Ha.Node.Commands;
 /// <summary>The <c>ha token</c> commands, which manage the sign-in tokens for this host's web UI.</summary>
 internal static class TokenCommands
 {
-    private static readonly TimeSpan s_usual = TimeSpan.FromDays(90);
-    private static readonly TimeSpan s_longest = TimeSpan.FromDays(3660);
+    private static readonly TimeSpan s_defaultLifetime = TimeSpan.FromDays(90);
+    private static readonly TimeSpan s_maxLifetime = TimeSpan.FromDays(3660);
 
     public static void AddTo(RootCommand root) => root.Add(new Command("token", "Who may sign in to the page of this host")
     {
@@ -40,10 +40,11 @@ internal static class TokenCommands
         var length = Arguments.DurationOption("--for", "How long it is good, at most ten years (default 90d)");
         var same = new Option<bool>("--same") { Description = "Take the token that another node made, from the standard input" };
         var command = new Command("add", "Make a token, and show it once") { name, role, length, same, state };
-        command.SetAction(parsed => InFile(parsed, state, (call, file) =>
+        command.SetAction(parsed => WithTokenFile(parsed, state, (call, file) =>
         {
-            var (whose, span) = (parsed.GetRequiredValue(name), Arguments.Duration(parsed.GetValue(length)) ?? s_usual);
-            if (span <= TimeSpan.Zero || span > s_longest)
+            var (whose, span) =
+                (parsed.GetRequiredValue(name), Arguments.Duration(parsed.GetValue(length)) ?? s_defaultLifetime);
+            if (span <= TimeSpan.Zero || span > s_maxLifetime)
             {
                 return call.Fail(ExitCode.Usage, "--for is a length of time up to ten years, such as 12h or 90d");
             }
@@ -53,22 +54,23 @@ internal static class TokenCommands
                 return call.Fail(ExitCode.Refused, $"{whose} has a token; first: ha token remove {whose}");
             }
 
-            if (file.All().Count >= PageTokens.Most)
+            if (file.All().Count >= WebTokenStore.MaxTokens)
             {
-                return call.Fail(ExitCode.Refused, $"there are {PageTokens.Most} tokens already; ha token list, then remove some");
+                return call.Fail(ExitCode.Refused, $"there are {WebTokenStore.MaxTokens} tokens already; ha token list, then remove some");
             }
 
-            var token = parsed.GetValue(same) ? PageTokens.Read(SecretCommands.Secret(call) ?? "") : PageTokens.Make();
+            var token = parsed.GetValue(same) ? WebTokenStore.Normalize(SecretCommands.ReadSecret(call) ?? "") : WebTokenStore.Generate();
             return token is null
                 ? call.Fail(ExitCode.BadData, "no token came on the standard input; write: ha token add NAME --same < FILE")
-                : Keep(call, file, token, new PageToken(
-                    whose, Enum.Parse<AccessRole>(parsed.GetValue(role)!, ignoreCase: true), PageTokens.MarkOf(token),
+                : SaveToken(call, file, token, new WebToken(
+                    whose, Enum.Parse<AccessRole>(parsed.GetValue(role)!, ignoreCase: true),
+                    WebTokenStore.HashOf(token),
                     TimeProvider.System.GetUtcNow() + span));
         }));
         return command;
     }
 
-    private static int Keep(Invocation call, PageTokens file, string token, PageToken made)
+    private static int SaveToken(Invocation call, WebTokenStore file, string token, WebToken made)
     {
         if (file.Write(file.All().Append(made)) is { Length: > 0 } error)
         {
@@ -89,7 +91,7 @@ internal static class TokenCommands
     {
         var state = State();
         var command = new Command("list", "Who has one, what he may, and until when") { state };
-        command.SetAction(parsed => InFile(parsed, state, (call, file) =>
+        command.SetAction(parsed => WithTokenFile(parsed, state, (call, file) =>
         {
             var now = TimeProvider.System.GetUtcNow();
             call.Print(
@@ -106,7 +108,7 @@ internal static class TokenCommands
     {
         var (name, state) = (Name("Whose"), State());
         var command = new Command("remove", "End somebody's token; whoever is signed in with it is out") { name, state };
-        command.SetAction(parsed => InFile(parsed, state, (call, file) =>
+        command.SetAction(parsed => WithTokenFile(parsed, state, (call, file) =>
         {
             var whose = parsed.GetRequiredValue(name);
             if (file.All().FirstOrDefault(token => token.Name == whose) is not { } found)
@@ -125,32 +127,33 @@ internal static class TokenCommands
         return command;
     }
 
-    private static TokenReply ReplyOf(PageToken token) => new()
+    private static TokenReply ReplyOf(WebToken token) => new()
     {
         Name = token.Name,
         Role = AccessRoles.Name(token.Role),
         Until = token.Until.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture),
     };
 
-    private static int InFile(ParseResult parsed, Option<string> state, Func<Invocation, PageTokens, int> work)
+    private static int WithTokenFile(
+        ParseResult parsed, Option<string> state, Func<Invocation, WebTokenStore, int> work)
     {
         var call = CommandRoot.InvocationOf(parsed);
         var folder = parsed.GetValue(state);
         if (folder is null)
         {
-            var (code, settings) = RunCommand.ReadFile(call, null);
+            var (code, settings) = RunCommand.ReadSettings(call, null);
             if (settings is null)
             {
                 return code;
             }
 
-            folder = settings.StateFolder;
+            folder = settings.StateDirectory;
         }
 
         try
         {
             Directory.CreateDirectory(folder);
-            return work(call, PageTokens.Of(folder));
+            return work(call, WebTokenStore.Of(folder));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {

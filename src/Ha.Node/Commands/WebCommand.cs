@@ -37,15 +37,15 @@ internal static class WebCommand
         {
             var call = CommandRoot.InvocationOf(parsed);
             return parsed.GetValue(fingerprint)
-                ? Task.FromResult(Tell(call))
+                ? Task.FromResult(PrintFingerprint(call))
                 : Serve(call, parsed.GetValue(port), parsed.GetValue(stays), cancel);
         });
         root.Add(command);
     }
 
-    private static int Tell(Invocation call)
+    private static int PrintFingerprint(Invocation call)
     {
-        var (code, settings) = RunCommand.ReadFile(call, null);
+        var (code, settings) = RunCommand.ReadSettings(call, null);
         if (settings is null)
         {
             return code;
@@ -53,7 +53,7 @@ internal static class WebCommand
 
         try
         {
-            if (new PageCertificate(settings, TimeProvider.System).Fingerprint() is not { } found)
+            if (new WebCertificate(settings, TimeProvider.System).Fingerprint() is not { } found)
             {
                 return call.Fail(
                     ExitCode.NoSuchObject,
@@ -79,10 +79,10 @@ internal static class WebCommand
         }
 
         WebApplication app;
-        OnceEntrance entrance;
+        OneTimeLinkAuth entrance;
         try
         {
-            (app, entrance) = await PageApp.StartHere(client, port, TimeProvider.System, cancel);
+            (app, entrance) = await WebUiApp.StartOnLoopback(client, port, TimeProvider.System, cancel);
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
@@ -94,7 +94,7 @@ internal static class WebCommand
             new WebReply { Address = entrance.Address }, ReplyJson.Default.WebReply, reply => reply.Address + "\n");
         if (!call.Json)
         {
-            call.Note($"You are {access.Role} there. The address is good once, for {PageLimits.KeyTimeout.TotalMinutes:0} minutes; Ctrl-C ends the page.");
+            call.Note($"You are {access.Role} there. The address is good once, for {WebLimits.KeyTimeout.TotalMinutes:0} minutes; Ctrl-C ends the page.");
             if (Environment.GetEnvironmentVariable("SSH_CONNECTION") is { Length: > 0 })
             {
                 port = entrance.Port;
@@ -104,7 +104,7 @@ internal static class WebCommand
 
         if (call.Interactive && !staysHere)
         {
-            Open(entrance.Address);
+            OpenBrowser(entrance.Address);
         }
 
         await app.WaitForShutdownAsync(cancel);
@@ -112,7 +112,7 @@ internal static class WebCommand
     }
 
     // Opens a browser only in a graphical session. The URL has already been printed.
-    private static void Open(string address)
+    private static void OpenBrowser(string address)
     {
         if (string.IsNullOrEmpty(Environment.GetEnvironmentVariable("DISPLAY"))
             && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("WAYLAND_DISPLAY")))

@@ -17,13 +17,13 @@ internal sealed class EventLog
 
     /// <summary>The size of the range of event numbers reserved for each log entry. An event's number is the log index
     /// times this, plus its position, and so is the same on every node and across restarts.</summary>
-    public const long NumbersOfChange = 10_000;
+    public const long NumbersPerChange = 10_000;
 
     private readonly Lock _gate = new();
     private readonly Queue<EventReply> _events = new();
     private long _last;
     private readonly EventTimes _times = new();
-    private readonly MemberNews _members = new();
+    private readonly MembershipEvents _members = new();
 
     // Local events that occurred before the first committed change. They wait here until they can be numbered.
     private readonly Queue<(EventReply Item, DateTimeOffset At)> _early = new();
@@ -38,9 +38,9 @@ internal sealed class EventLog
     }
 
     /// <summary>Returns a one-line description of a user's change, for the journal.</summary>
-    public static string Words(string principal, CibChange change) =>
+    public static string Describe(string principal, CibChange change) =>
         EventsOf(new CommittedChange(0, 0, "", principal, change, "")).FirstOrDefault()?.Text
-            ?? $"{principal}: {(change is CibChange.SetAttribute set ? Words(set) : change.GetType().Name)}";
+            ?? $"{principal}: {(change is CibChange.SetAttribute set ? Describe(set) : change.GetType().Name)}";
 
     /// <summary>Adds the events of committed changes.</summary>
     /// <param name="changes">The changes.</param>
@@ -57,10 +57,10 @@ internal sealed class EventLog
             foreach (var committed in changes.Where(committed => committed.Refusal.Length == 0))
             {
                 var happened = _times.Of(committed.Change, at, behind);
-                _last = Math.Max(_last, (committed.Index * NumbersOfChange) - 1);
+                _last = Math.Max(_last, (committed.Index * NumbersPerChange) - 1);
                 var items = EventsOf(committed)
                     .Concat(_members.Of(committed.Change).Select(news => New("member", news.Text) with { Node = news.Node }));
-                foreach (var item in items.Take((int)NumbersOfChange))
+                foreach (var item in items.Take((int)NumbersPerChange))
                 {
                     var (who, why) = (EventOrigin.WhoOf(committed), EventOrigin.ReasonOf(committed.Change));
                     Add(item with { Who = who, Why = why }, happened);
@@ -76,7 +76,7 @@ internal sealed class EventLog
 
     /// <summary>Updates the membership tracking from changes that predate this daemon run, without adding events. Their
     /// events are already in the history.</summary>
-    public void Remember(ValueList<CommittedChange> changes, Status before)
+    public void ReplayMembership(ValueList<CommittedChange> changes, Status before)
     {
         lock (_gate)
         {
@@ -106,7 +106,7 @@ internal sealed class EventLog
 
     /// <summary>Inserts events that peers supplied for a period when this node was offline, if they fall within the
     /// range held in memory.</summary>
-    public void Learn(IEnumerable<EventReply> told)
+    public void Backfill(IEnumerable<EventReply> told)
     {
         lock (_gate)
         {
@@ -138,7 +138,7 @@ internal sealed class EventLog
     {
         CibChange.SetConfiguration set => [New("config", $"{committed.Principal} applied a configuration{Because(set.Reason)}")],
         CibChange.SetAttribute set when set.IsPermanent =>
-            [New("config", $"{committed.Principal} {Words(set)}{Because(set.Reason)}") with { Node = set.Node }],
+            [New("config", $"{committed.Principal} {Describe(set)}{Because(set.Reason)}") with { Node = set.Node }],
         CibChange.SetAttribute { Value: { } said } set
             when AgentAttributes.ResourceOfFailover(set.Name, BuiltInAgents.Catalog.Types) is { } resource =>
             [New("op", $"{resource} on {set.Node} {said}") with { Node = set.Node, Resource = resource }],
@@ -178,7 +178,7 @@ internal sealed class EventLog
         Entry: { Operation: OperationName.Monitor, Status: OperationStatus.Done, ExitCode: 0 or 8 } entry,
     } && entry.Interval == TimeSpan.Zero;
 
-    private static bool IsWorthTelling(CibChange.RecordResult result) =>
+    private static bool IsReportable(CibChange.RecordResult result) =>
         result.Failure is not null || result.Entry is { Operation: not OperationName.Monitor };
 
     private static EventReply OfResult(CibChange.RecordResult result)
@@ -215,7 +215,7 @@ internal sealed class EventLog
                 Node = result.Node,
                 Resource = result.ResourceId,
             }],
-        CibChange.RecordResult result when IsWorthTelling(result) => [OfResult(result)],
+        CibChange.RecordResult result when IsReportable(result) => [OfResult(result)],
         CibChange.TakeRole take =>
             [New("op", $"{take.ResourceId} became active on {take.Node} by itself: {take.Reason}") with
             {
@@ -232,7 +232,7 @@ internal sealed class EventLog
             Resource = forget.ResourceId,
         };
 
-    private static string Words(CibChange.SetAttribute set) => (set.Name, set.Value) switch
+    private static string Describe(CibChange.SetAttribute set) => (set.Name, set.Value) switch
     {
         ("standby", null) => $"undrained {set.Node}",
         ("standby", _) => $"drained {set.Node}",
@@ -242,7 +242,7 @@ internal sealed class EventLog
     };
 
     private static string? Shown(string name, string? value) =>
-        value is null ? null : SecretChecks.Shown(name, value);
+        value is null ? null : SecretChecks.Masked(name, value);
 
     private static string Because(string reason) => reason.Length == 0 ? "" : $" \"{reason}\"";
 

@@ -8,10 +8,10 @@ internal sealed class EventTimes
 {
     // A change older than this counts as replayed. The limit cannot be much lower, because timestamps have one-second
     // resolution, nor higher, because a host that returns right after a failover replays very recent changes.
-    private static readonly TimeSpan s_freshness = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_replayThreshold = TimeSpan.FromSeconds(2);
 
     // During a replay, the time of the latest change that had a timestamp; otherwise null.
-    private DateTimeOffset? _older;
+    private DateTimeOffset? _replayTime;
 
     /// <summary>Returns the time of a new or replayed change.</summary>
     /// <param name="change">The change.</param>
@@ -23,10 +23,10 @@ internal sealed class EventTimes
         if (SecondsOf(change) is { } seconds)
         {
             var own = DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(seconds, 0, at.ToUnixTimeSeconds())) + behind;
-            _older = at - own > s_freshness ? own : null;
+            _replayTime = at - own > s_replayThreshold ? own : null;
         }
 
-        return _older ?? at;
+        return _replayTime ?? at;
     }
 
     /// <summary>Returns a change's timestamp in seconds of cluster time, or null if it has none.</summary>

@@ -16,24 +16,24 @@ internal static class HistoryProcess
     public const string Verb = "keep-history";
 
     // Followed by the database server's URL and this node's name in that database. The password is passed on stdin.
-    private const string ServerWord = "--server";
+    private const string ServerOption = "--server";
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(10);
 
     /// <summary>Starts the child process for a write request and waits for it to exit.</summary>
-    public static KeepResult Run(KeepOrder order, CancellationToken cancel)
+    public static HistoryWriteResult Run(HistoryWriteJob order, CancellationToken cancel)
     {
         string[] words =
         [
             Verb,
-            .. order.Server is { } server ? (string[])[ServerWord, server.Address.OriginalString, server.Owner] : [],
+            .. order.Server is { } server ? (string[])[ServerOption, server.Address.OriginalString, server.Owner] : [],
             order.Path, order.Spool,
             .. order.Limits.Select(limit => string.Create(CultureInfo.InvariantCulture, $"{limit.Key}={limit.Value}")),
         ];
         try
         {
-            using var process = Process.Start(SideProcess.Of(words))!;
-            LikeOthers(process.Id);
+            using var process = Process.Start(BackgroundProcess.Of(words))!;
+            ResetOomScore(process.Id);
             // Pass the password on stdin, because a process's arguments are visible to all users.
             process.StandardInput.Write(order.Password);
             process.StandardInput.Close();
@@ -41,7 +41,7 @@ internal static class HistoryProcess
         }
         catch (Exception e) when (e is Win32Exception or IOException)
         {
-            return new KeepResult(e.Message, "");
+            return new HistoryWriteResult(e.Message, "");
         }
     }
 
@@ -51,9 +51,9 @@ internal static class HistoryProcess
     /// <param name="input">Supplies the server's password.</param>
     /// <param name="output">Receives informational notes.</param>
     /// <param name="error">Receives errors.</param>
-    public static int CarryOut(string[] words, TextReader input, TextWriter output, TextWriter error)
+    public static int RunChild(string[] words, TextReader input, TextWriter output, TextWriter error)
     {
-        var server = words is [ServerWord, var address, var owner, ..] && HistoryServer.Wrong(address) is null
+        var server = words is [ServerOption, var address, var owner, ..] && HistoryServer.Validate(address) is null
             ? new HistoryServer(new Uri(address), owner) : null;
         words = server is null ? words : words[3..];
         var limits = words.Skip(2).Select(word => word.Split('=')).ToList();
@@ -63,7 +63,7 @@ internal static class HistoryProcess
             return ExitCode.Usage;
         }
 
-        var result = HistoryWriter.Run(new KeepOrder(
+        var result = HistoryWriter.Run(new HistoryWriteJob(
             words[0], words[1],
             limits.ToDictionary(pair => pair[0], pair => long.Parse(pair[1], CultureInfo.InvariantCulture)))
         {
@@ -75,7 +75,7 @@ internal static class HistoryProcess
         return result.Trouble.Length == 0 ? ExitCode.Ok : ExitCode.Failed;
     }
 
-    private static KeepResult Wait(Process process, CancellationToken cancel)
+    private static HistoryWriteResult Wait(Process process, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(s_timeout);
@@ -84,24 +84,24 @@ internal static class HistoryProcess
             var note = process.StandardOutput.ReadToEndAsync(limit.Token);
             var trouble = process.StandardError.ReadToEndAsync(limit.Token);
             process.WaitForExitAsync(limit.Token).GetAwaiter().GetResult();
-            return new KeepResult(
-                process.ExitCode == 0 ? "" : Told(trouble.GetAwaiter().GetResult(), process.ExitCode),
+            return new HistoryWriteResult(
+                process.ExitCode == 0 ? "" : ErrorMessageOf(trouble.GetAwaiter().GetResult(), process.ExitCode),
                 note.GetAwaiter().GetResult().Trim());
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
-            return new KeepResult("the node ends before it; it goes on by itself", "");
+            return new HistoryWriteResult("the node ends before it; it goes on by itself", "");
         }
         catch (OperationCanceledException)
         {
             process.Kill();
-            return new KeepResult($"it was not done within {s_timeout.TotalMinutes:0} minutes", "");
+            return new HistoryWriteResult($"it was not done within {s_timeout.TotalMinutes:0} minutes", "");
         }
     }
 
     /// <summary>Resets a child's oom_score_adj, so that it does not inherit the daemon's protection from the OOM
     /// killer.</summary>
-    public static void LikeOthers(int process)
+    public static void ResetOomScore(int process)
     {
         try
         {
@@ -113,7 +113,7 @@ internal static class HistoryProcess
         }
     }
 
-    private static string Told(string text, int exitCode) => text.Trim() is { Length: > 0 } told
+    private static string ErrorMessageOf(string text, int exitCode) => text.Trim() is { Length: > 0 } told
         ? told.Split('\n')[0]
         : string.Create(CultureInfo.InvariantCulture, $"its process ended with {exitCode}");
 }

@@ -12,8 +12,8 @@ namespace Ha.Node.Events;
 internal sealed class HistoryRecorder : IDisposable
 {
     private readonly RevisionLog _revisions = new();
-    private readonly StepLog _changes = new();
-    private readonly HistoryKeeper? _keeper;
+    private readonly ChangeJournal _changes = new();
+    private readonly HistoryStore? _keeper;
     private readonly HistoryExchange? _exchange;
 
     /// <summary>Starts the history, unless node.conf disables it.</summary>
@@ -23,25 +23,25 @@ internal sealed class HistoryRecorder : IDisposable
     /// <param name="send">Sends a direct message to another node.</param>
     /// <param name="report">Called when the history fails or recovers.</param>
     public HistoryRecorder(
-        NodeSettings settings, SecretStore secrets, Func<ReplicaView> view, Action<ReplicaMessage.Post> send,
-        Action<HistoryNews> report)
+        NodeSettings settings, SecretStore secrets, Func<ReplicaView> view, Action<ReplicaMessage.SendDirect> send,
+        Action<HistoryStatusMessage> report)
     {
         if (settings.HistoryEvents == 0)
         {
             return;
         }
 
-        var database = new HistorySettings(Path.Combine(settings.StateFolder, "history.db"))
+        var database = new HistorySettings(Path.Combine(settings.StateDirectory, "history.db"))
         {
             Server = settings.HistoryDatabase is { } address ? new HistoryServer(address, settings.Name) : null,
             Password = () => settings.HistoryPassword is { } reference
                 ? (secrets.Find(reference, out var secret), secret) : ("", ""),
         };
-        _keeper = new HistoryKeeper(
-            database, PastStreams.Of(Events, _revisions, _changes, settings, view), HistoryProcess.Run, report);
+        _keeper = new HistoryStore(
+            database, HistoryStreams.Of(Events, _revisions, _changes, settings, view), HistoryProcess.Run, report);
         _exchange = new HistoryExchange(
-            _keeper, new ExchangePace(), () => PastExchange.PeersOf(view()),
-            (node, content) => send(new ReplicaMessage.Post(node, content)));
+            _keeper, new ExchangePace(), () => HistoryBackfill.PeersOf(view()),
+            (node, content) => send(new ReplicaMessage.SendDirect(node, content)));
     }
 
     public EventLog Events { get; } = new();
@@ -61,23 +61,24 @@ internal sealed class HistoryRecorder : IDisposable
         _changes.Add(batch.View, batch.Changes, batch.Now, batch.ClockOffset);
         if (!batch.Changes.IsEmpty)
         {
-            _keeper.Happened();
+            _keeper.NotifyNewItems();
         }
 
         // A new epoch can bring nodes that have the part of the history that this node missed.
         if (batch.Changes.Any(committed => committed.Change is CibChange.StartEpoch))
         {
-            _exchange?.Look();
+            _exchange?.Wake();
         }
     }
 
-    public void OnDirectMessage(ReplicaEvent.LetterCame message) => _exchange?.Heard(message.From, message.Content);
+    public void OnDirectMessage(ReplicaEvent.DirectMessageReceived message) =>
+        _exchange?.OnMessage(message.From, message.Content);
 
-    /// <summary>Queries one of the streams of <see cref="PastStreams"/>.</summary>
+    /// <summary>Queries one of the streams of <see cref="HistoryStreams"/>.</summary>
     public async Task<HistoryAnswer> Read(string stream, HistoryQuery query, CancellationToken cancel)
     {
         var stored = _keeper is null ? new HistoryAnswer([], "") : await _keeper.Read(stream, query, cancel);
-        return stream == PastStreams.Revisions ? _revisions.With(stored, query) : stored;
+        return stream == HistoryStreams.Revisions ? _revisions.With(stored, query) : stored;
     }
 
     public void Dispose()

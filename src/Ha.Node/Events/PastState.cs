@@ -7,21 +7,21 @@ namespace Ha.Node.Events;
 
 /// <summary>The CIB at a past time, rebuilt from the history.</summary>
 /// <param name="Cib">The CIB; null if this node cannot rebuild it.</param>
-/// <param name="Trouble">The reason if it cannot; otherwise empty.</param>
-internal sealed record PastState(Cib? Cib, string Trouble)
+/// <param name="Error">The reason if it cannot; otherwise empty.</param>
+internal sealed record PastState(Cib? Cib, string Error)
 {
     /// <summary>Rebuilds the CIB from the last snapshot before the given time and the changes after it.</summary>
     /// <remarks>Changes are selected by log order, not by their individual timestamps: a node that was offline receives
     /// many at once, and not every change has a timestamp.</remarks>
     public static async Task<PastState> At(INodeGateway node, DateTimeOffset moment, CancellationToken cancel)
     {
-        var found = await node.Past(
-            PastStreams.Steps, new HistoryQuery { Max = 1, IsWanted = item => item.At <= moment }, cancel);
+        var found = await node.QueryHistory(
+            HistoryStreams.Steps, new HistoryQuery { Max = 1, IsWanted = item => item.At <= moment }, cancel);
         var below = found.Items is [var latest] ? latest.Number + 1 : 0;
         if (below > 0)
         {
-            found = await node.Past(
-                PastStreams.Steps,
+            found = await node.QueryHistory(
+                HistoryStreams.Steps,
                 new HistoryQuery { Max = 1, Below = below, IsWanted = item => item is PastStep { IsWhole: true } },
                 cancel);
         }
@@ -34,8 +34,8 @@ internal sealed record PastState(Cib? Cib, string Trouble)
                     + "which may have been there");
         }
 
-        var changes = await node.Past(
-            PastStreams.Steps, new HistoryQuery { Max = int.MaxValue, Above = whole.Number, Below = below }, cancel);
+        var changes = await node.QueryHistory(
+            HistoryStreams.Steps, new HistoryQuery { Max = int.MaxValue, Above = whole.Number, Below = below }, cancel);
         return changes.Trouble.Length > 0
             ? new PastState(null, changes.Trouble)
             : Play(whole, changes.Items.OfType<PastStep>());
@@ -43,7 +43,7 @@ internal sealed record PastState(Cib? Cib, string Trouble)
 
     private static PastState Play(PastStep whole, IEnumerable<PastStep> changes)
     {
-        var player = new StepPlayer();
+        var player = new ChangeReplay();
         player.Play(whole);
 
         // Stop at a gap, because each change depends on the previous one.
@@ -52,6 +52,6 @@ internal sealed record PastState(Cib? Cib, string Trouble)
             player.Play(step);
         }
 
-        return player.Trouble.Length > 0 ? new PastState(null, player.Trouble) : new PastState(player.Cib, "");
+        return player.Error.Length > 0 ? new PastState(null, player.Error) : new PastState(player.Cib, "");
     }
 }

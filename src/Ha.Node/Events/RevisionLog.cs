@@ -75,7 +75,7 @@ internal sealed class RevisionLog
     /// <returns>Null if it cannot be decoded, as when a newer version of ha wrote it.</returns>
     public static CibChange.SetConfiguration? Unpack(PastRevision revision)
     {
-        return CibCodec.TryDecode(PastContent.Unpack(revision.Content), out CibChange? change, out _)
+        return CibCodec.TryDecode(HistoryCompression.Decompress(revision.Content), out CibChange? change, out _)
             ? change as CibChange.SetConfiguration : null;
     }
 
@@ -85,7 +85,7 @@ internal sealed class RevisionLog
         node.Incarnation.Length > 0 && node.Incarnation.Split('.')[0] == requestId.Split('-')[0])?.Name ?? "";
 
     private static byte[] Pack(CibChange.SetConfiguration content) =>
-        PastContent.Pack(CibCodec.Encode(content with { ExpectedRevision = null, Reason = "" }));
+        HistoryCompression.Compress(CibCodec.Encode(content with { ExpectedRevision = null, Reason = "" }));
 
     private void Add(PastRevision revision, CibChange.SetConfiguration content)
     {

@@ -11,11 +11,11 @@ internal static class EngineChoice
     private const string Group = "ha";
 
     /// <summary>Creates the link to the configured engine.</summary>
-    public static IClusterLink LinkOf(NodeSettings settings, Action<LogLevel, string> say) => settings.IsEmbedded
+    public static IClusterLink LinkOf(NodeSettings settings, Action<LogLevel, string> log) => settings.IsEmbedded
         ? new EmbeddedLink(settings.Name, EngineFiles.Of(settings))
         {
-            OnTrouble = text => say(LogLevel.WarningLevel, text),
-            OnView = text => say(LogLevel.InfoLevel, text),
+            OnWarning = text => log(LogLevel.WarningLevel, text),
+            OnView = text => log(LogLevel.InfoLevel, text),
         }
         : new CorosyncLink(Group, settings.Name, settings.AllowPlaintextRing);
 }

@@ -47,7 +47,7 @@ internal sealed class EngineFiles(string nodes, string key, Invitations invitati
             return null;
         }
 
-        if (FileFacts.Of(key) is { Kind: FileKind.File } facts
+        if (FileStat.Of(key) is { Kind: FileKind.File } facts
             && (facts.Mode & (UnixFileMode.OtherRead | UnixFileMode.OtherWrite)) != 0)
         {
             error = $"{key} is open to everybody on this host, and whoever has it can command the cluster: chmod 600 {key}";
@@ -72,9 +72,9 @@ internal sealed class EngineFiles(string nodes, string key, Invitations invitati
     public bool IsInvited(byte[] publicKey) => invitations.IsInvited(publicKey);
 
     /// <inheritdoc/>
-    public JoinGift? Gift() =>
+    public JoinData? ReadJoinData() =>
         ReadNodes(out _) is { } list && ClusterFileInput.ReadBytes(key).Bytes is { } text
-            ? new JoinGift(list, System.Text.Encoding.UTF8.GetString(text)) : null;
+            ? new JoinData(list, System.Text.Encoding.UTF8.GetString(text)) : null;
 
     /// <inheritdoc/>
     public void Accepted(byte[] publicKey) => invitations.Accepted(publicKey);
@@ -84,5 +84,5 @@ internal sealed class EngineFiles(string nodes, string key, Invitations invitati
 
     /// <summary>Returns the invitation store in the node's state directory.</summary>
     public static Invitations InvitationsOf(NodeSettings settings) =>
-        new(Path.Combine(settings.StateFolder, "invitations"));
+        new(Path.Combine(settings.StateDirectory, "invitations"));
 }

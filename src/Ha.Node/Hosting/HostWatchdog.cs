@@ -13,12 +13,12 @@ internal static class HostWatchdog
     /// cannot reset in time.</summary>
     /// <param name="configuration">The cluster configuration.</param>
     /// <param name="defaults">The settings to use if there is no node.conf.</param>
-    public static IReadOnlyList<Diagnostic> Missing(Configuration configuration, NodeSettings defaults)
+    public static IReadOnlyList<Diagnostic> Check(Configuration configuration, NodeSettings defaults)
     {
         var diagnostics = new DiagnosticList();
         var settings = RegularFile.Read(NodeFile.DefaultPath, HoconDocument.MaxBytes, out var file).Length == 0
             ? NodeFile.Read(NodeFile.DefaultPath, file!.Bytes, defaults).Settings : defaults;
-        if (settings is null || !WatchdogPromise.Counts(configuration)
+        if (settings is null || !WatchdogPromise.IsUsable(configuration)
             || !configuration.Nodes.Any(node => node.Name == settings.Name))
         {
             return diagnostics.Items;

@@ -13,7 +13,7 @@ namespace Ha.Node.Hosting;
 internal sealed class Invitations(string folder)
 {
     /// <summary>How long a join token is valid.</summary>
-    public static readonly TimeSpan Life = TimeSpan.FromHours(1);
+    public static readonly TimeSpan Lifetime = TimeSpan.FromHours(1);
 
     private static long Now => TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
 
@@ -21,19 +21,19 @@ internal sealed class Invitations(string folder)
     /// <returns>The token, or an error.</returns>
     public (JoinToken? Token, string Error) Invite(NodeList list, EngineNode guest, EngineNode here, ClusterKey key)
     {
-        var secret = ClusterKey.Draw();
+        var secret = ClusterKey.Generate();
         try
         {
             Directory.CreateDirectory(
                 folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-            Forget();
+            DeleteExpired();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             return (null, e.Message);
         }
 
-        var until = (Now + (long)Life.TotalSeconds).ToString(CultureInfo.InvariantCulture);
+        var until = (Now + (long)Lifetime.TotalSeconds).ToString(CultureInfo.InvariantCulture);
         var error = PrivateFile.Write(PathOf(ClusterKey.PublicKeyOf(secret)!), until);
         return error.Length > 0 ? (null, error) : (new JoinToken(
             guest.Name, secret, JoinToken.FingerprintOf(key.PublicKey),
@@ -45,7 +45,7 @@ internal sealed class Invitations(string folder)
     {
         try
         {
-            return File.Exists(PathOf(publicKey)) && Until(PathOf(publicKey)) >= Now;
+            return File.Exists(PathOf(publicKey)) && ExpiryOf(PathOf(publicKey)) >= Now;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -56,13 +56,13 @@ internal sealed class Invitations(string folder)
     /// <summary>Deletes an invitation after use, so that it works only once.</summary>
     public void Accepted(byte[] publicKey) => File.Delete(PathOf(publicKey));
 
-    private static long Until(string path) =>
+    private static long ExpiryOf(string path) =>
         long.TryParse(File.ReadAllText(path), NumberStyles.None, CultureInfo.InvariantCulture, out var until)
             ? until : 0;
 
-    private void Forget()
+    private void DeleteExpired()
     {
-        foreach (var old in Directory.GetFiles(folder).Where(path => Until(path) < Now))
+        foreach (var old in Directory.GetFiles(folder).Where(path => ExpiryOf(path) < Now))
         {
             File.Delete(old);
         }

@@ -41,7 +41,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     private static readonly TimeSpan s_coldTimeout = TimeSpan.FromSeconds(10);
 
     // How long to wait for this node to be fenced: enough for two fencing levels with default timeouts.
-    private static readonly TimeSpan s_fencedPatience = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan s_fencingWaitTimeout = TimeSpan.FromMinutes(4);
 
     private const string EngineUnit = "corosync.service";
 
@@ -56,32 +56,32 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     private readonly BuiltInCalls _builtIn;
     private readonly RouterFacts _routerFacts;
     private readonly SystemdAgent _systemd;
-    private readonly ResourceGroups _groups;
+    private readonly ResourceCgroups _cgroups;
     private readonly AddressWatch _addresses;
-    private readonly ITimer _freed = FreedMemory.GiveBack(TimeProvider.System);
+    private readonly ITimer _mallocTrimTimer = MallocTrim.Start(TimeProvider.System);
     private readonly HistoryRecorder _history;
-    private readonly ClientBook _clients;
+    private readonly ConnectionTracker _clients;
     private readonly AlertReceivers _receivers;
-    private readonly AlertDesk _alerts;
+    private readonly AlertDispatcher _alerts;
 
     // Called in order, on the replica's thread, after each change of its state. A listener must not block.
     private readonly Action<CommitBatch>[] _commitListeners;
-    private readonly PlanMemory _plans = new();
-    private readonly MetricsDesk? _metrics;
+    private readonly PlanCache _plans = new();
+    private readonly MetricsCollector? _metrics;
     private readonly TaskCompletionSource<int> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ILoggingAdapter _log;
     private readonly IActorRef _node;
     private readonly string _incarnation = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
     private readonly string _version = NodeBuild.Version;
-    private readonly WatchdogKeeper? _watchdog;
+    private readonly WatchdogFeeder? _watchdog;
     // The timestamp since which the node has been without an active epoch; 0 while it is in one.
     private long _inactiveAt = TimeProvider.System.GetTimestamp();
     private volatile bool _isAllStopped;
-    private bool _wasAsked;
-    private bool _saysBuild;
-    private TaskCompletionSource _moved = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private bool _isLeaveRequested;
+    private bool _isPublishingVersion;
+    private TaskCompletionSource _stateChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ApiServer? _api;
-    private PageServer? _page;
+    private WebUiServer? _page;
     private long _requests;
 
     public NodeHost(NodeSettings settings)
@@ -89,71 +89,73 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         _settings = settings;
         _system = ActorSettings.Start(settings);
         _log = Logging.GetLogger(_system.EventStream, settings.Name);
-        var started = StartRecordFile.Open(settings.StateFolder, _system.Scheduler.Now);
+        var started = StartRecordFile.Open(settings.StateDirectory, _system.Scheduler.Now);
         var watchdog = HostWatchdog.Of(settings, started.Boot, cib => !_isAllStopped
             && LeaveMachine.Remaining(cib, settings.Name).Any(started.MayRun));
         _watchdog = watchdog?.Keeper;
-        _store = new SqliteLogStore(Path.Combine(settings.StateFolder, "log.db"));
-        _engine = settings.IsEmbedded ? null : new NeededUnit(EngineUnit, settings.RunFolder);
-        _link = EngineChoice.LinkOf(settings, Say);
+        _store = new SqliteLogStore(Path.Combine(settings.StateDirectory, "log.db"));
+        _engine = settings.IsEmbedded ? null : new NeededUnit(EngineUnit, settings.RunDirectory);
+        _link = EngineChoice.LinkOf(settings, Log);
         View = new ReplicaView(
             settings.Name, Cib.Empty, new EpochState.Inactive("the node is starting", false, TimeSpan.Zero), 0, []);
         var secrets = settings.OpenSecrets();
         _history = new HistoryRecorder(settings, secrets, () => View, message => _node?.Tell(message), OnHistory);
-        _receivers = new AlertReceivers(secrets, text => Say(LogLevel.InfoLevel, text));
-        _alerts = new AlertDesk(PastOfAlerts(), _receivers, TimeProvider.System, Warn, MarkAlerts);
-        _metrics = MetricsDesk.Of(settings, _incarnation, this, _plans, () => _alerts.Counts);
-        _systemd = new SystemdAgent(settings.RunFolder)
+        _receivers = new AlertReceivers(secrets, text => Log(LogLevel.InfoLevel, text));
+        _alerts = new AlertDispatcher(CreateAlertReplay(), _receivers, TimeProvider.System, Warn, SaveAlertCursor);
+        _metrics = MetricsCollector.Of(settings, _incarnation, this, _plans, () => _alerts.Counts);
+        _systemd = new SystemdAgent(settings.RunDirectory)
         {
-            IsUnmanaged = resource => HandsOffChecks.IsUnmanaged(View.Cib, resource, settings.Name),
-            Happened = LookAgain,
+            IsUnmanaged = resource => MaintenanceRules.IsUnmanaged(View.Cib, resource, settings.Name),
+            OnUnitChanged = MonitorNow,
         };
-        _groups = GroupsOf(settings);
+        _cgroups = CreateCgroups(settings);
         _commitListeners = CreateCommitListeners();
-        _clients = new ClientBook(
-            ClientBook.OfHost, () => PastExchange.PeersOf(View).Present,
-            (node, letter) => _node?.Tell(new ReplicaMessage.Post(node, letter)), ClientNudge.Send, TimeProvider.System,
-            text => Say(LogLevel.InfoLevel, text));
-        _addresses = new AddressWatch(LookAgain) { Holds = _clients.Holds, Came = _clients.Came };
+        _clients = new ConnectionTracker(
+            ConnectionTracker.OfHost, () => HistoryBackfill.PeersOf(View).Present,
+            (node, letter) => _node?.Tell(new ReplicaMessage.SendDirect(node, letter)), TickleAck.Send,
+            TimeProvider.System,
+            text => Log(LogLevel.InfoLevel, text));
+        _addresses = new AddressWatch(MonitorNow) { OnAddressesChanged = _clients.SetLocalAddresses,
+            OnAddressAdded = _clients.OnAddressAcquired };
         var config = new ReplicaConfig(
             settings.Name, _incarnation, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16)), s_statusTimeout,
             s_coldTimeout, Now());
 
-        var fenceAgents = new FenceAgents(settings.FenceFolder, secrets);
+        var fenceAgents = new FenceAgents(settings.FenceDirectory, secrets);
         _routerFacts = new RouterFacts(this, Now, TimeProvider.System, _incarnation);
-        _builtIn = BuiltInCalls.Of(BuiltInAgents.Catalog.All, new AgentSurroundings
+        _builtIn = BuiltInCalls.Of(BuiltInAgents.Catalog.All, new AgentContext
         {
             Facts = new ClusterFacts(this),
             Time = TimeProvider.System,
             Log = text => _log.Info(text),
-            ServerEnded = LookAgain,
+            ServerEnded = MonitorNow,
             RingAddresses = () => _link.RingAddresses,
             Routers = _routerFacts,
-            RunFolder = Path.GetDirectoryName(settings.Socket) ?? "/run/ha",
+            RunDirectory = Path.GetDirectoryName(settings.Socket) ?? "/run/ha",
         });
-        var journal = new OperationJournal(settings.OperationFolder, _groups);
+        var journal = new OperationJournal(settings.OperationDirectory, _cgroups);
         var agents = new HostAgents(
-            new OcfAgents(settings.OcfRoot, settings.ToolFolder, ToolVariables(settings), journal, Say, _groups),
+            new OcfAgents(settings.OcfRoot, settings.ToolDirectory, ToolVariables(settings), journal, Log, _cgroups),
             _builtIn, fenceAgents,
             _systemd,
-            new LsbAgents(settings.InitFolder, journal, Say, _groups), secrets, started)
+            new LsbAgents(settings.InitDirectory, journal, Log, _cgroups), secrets, started)
         {
             Addresses = _addresses,
         };
-        Hear<EverythingStopped>(OnEverythingStopped);
-        Hear<NodeEnding>(ending => _ = OnEnding(ending));
-        Hear<UnhandledMessage>(lost => _log.Error($"nobody knows a {lost.Message.GetType().Name}"));
-        var hands = new NodeHands(config, _link, _store, agents, fenceAgents)
+        Subscribe<EverythingStopped>(OnEverythingStopped);
+        Subscribe<NodeEnding>(ending => _ = OnEnding(ending));
+        Subscribe<UnhandledMessage>(lost => _log.Error($"nobody knows a {lost.Message.GetType().Name}"));
+        var ports = new NodePorts(config, _link, _store, agents, fenceAgents)
         {
             Watcher = new CallbackRef(_system, OnReplica),
             Random = new Random(RandomNumberGenerator.GetInt32(int.MaxValue)),
             Fail = Exit,
             Watchdog = watchdog,
-            IsTelling = () => _alerts.IsTelling,
+            IsSendingAlerts = () => _alerts.IsFlushing,
         };
-        _node = _system.ActorOf(Props.Create(() => new NodeActor(hands)), Uri.EscapeDataString(settings.Name));
+        _node = _system.ActorOf(Props.Create(() => new NodeActor(ports)), Uri.EscapeDataString(settings.Name));
         _ = ExitWithActors();
-        PlanEnd();
+        RegisterShutdownTasks();
     }
 
     /// <inheritdoc/>
@@ -166,7 +168,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     public async Task Start(CancellationToken cancel)
     {
         foreach (var trouble in (string[])
-            [ToolLinks.Make(_settings.ToolFolder), AgentFolders.Make(_settings.RunFolder)])
+            [ToolLinks.Create(_settings.ToolDirectory), AgentDirectories.Create(_settings.RunDirectory)])
         {
             if (trouble.Length > 0)
             {
@@ -176,12 +178,12 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
 
         var access = new AccessLog(
             Logging.GetLogger(_system.EventStream, "api").Write, TimeProvider.System);
-        _ = _engine?.Keep(IsWithoutEngine, s_engineInterval, text => _log.Warning(text), _end.Task);
+        _ = _engine?.Supervise(IsWithoutEngine, s_engineInterval, text => _log.Warning(text), _end.Task);
         var routes = new ApiRoutes(this, access, _plans, _metrics);
-        _api = await ApiServer.Start(_settings.Socket, routes, Doorkeeper.OfHost(access), cancel);
-        _metrics?.Open(_settings.Metrics, new PageCertificate(_settings, TimeProvider.System), Tell);
+        _api = await ApiServer.Start(_settings.Socket, routes, SocketAuthorizer.OfHost(access), cancel);
+        _metrics?.Open(_settings.Metrics, new WebCertificate(_settings, TimeProvider.System), LogInfoOrWarning);
         _page = _settings.Page.Listen is null
-            ? null : new PageServer(_settings, routes, access, TimeProvider.System, Tell);
+            ? null : new WebUiServer(_settings, routes, access, TimeProvider.System, LogInfoOrWarning);
     }
 
     /// <summary>Begins a clean shutdown. If systemd is restarting the daemon, as in an upgrade, resources keep running;
@@ -189,8 +191,8 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     public async Task Leave()
     {
         // A second signal exits without waiting for resources to move.
-        var keepsResources = Interlocked.Exchange(ref _wasAsked, true) || await OwnUnit.Job(
-            _settings.RunFolder, _engine is null ? null : EngineUnit) == OwnUnitJob.Restart;
+        var keepsResources = Interlocked.Exchange(ref _isLeaveRequested, true) || await OwnUnit.Job(
+            _settings.RunDirectory, _engine is null ? null : EngineUnit) == OwnUnitJob.Restart;
         _log.Info(keepsResources
             ? "the program is started anew: what runs here goes on"
             : "the node is stopping: what runs here goes elsewhere first");
@@ -198,7 +200,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public Task NextChange(CancellationToken cancel) => _moved.Task.WaitAsync(cancel);
+    public Task NextChange(CancellationToken cancel) => _stateChanged.Task.WaitAsync(cancel);
 
     /// <inheritdoc/>
     public async Task<ChangeOutcome> Propose(
@@ -211,9 +213,9 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
             _node.Tell(new ReplicaMessage.FenceBasisConfirmed(confirm.Node));
         }
 
-        if (CoordinatorMachine.LeadsToOperations(change))
+        if (CoordinatorRules.LeadsToOperations(change))
         {
-            _groups.Expect();
+            _cgroups.KeepWarm();
         }
 
         var id = $"{_incarnation}-p{Interlocked.Increment(ref _requests)}";
@@ -233,20 +235,20 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     /// <inheritdoc/>
     public ResourceUsage? UsageOf(string resource) => View.Cib.Status.Find(_settings.Name)?.History
         .Where(history => InstanceId.ResourceOf(history.ResourceId) == resource)
-        .Select(history => _groups.UsageOf(history.ResourceId, history.Agent))
+        .Select(history => _cgroups.UsageOf(history.ResourceId, history.Agent))
         .FirstOrDefault(usage => usage is not null);
 
     /// <inheritdoc/>
     public IReadOnlyList<EventReply> EventsAfter(long after) => _history.Events.After(after);
 
     /// <inheritdoc/>
-    public Task<HistoryAnswer> Past(string stream, HistoryQuery query, CancellationToken cancel) =>
+    public Task<HistoryAnswer> QueryHistory(string stream, HistoryQuery query, CancellationToken cancel) =>
         _history.Read(stream, query, cancel);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _freed.DisposeAsync();
+        await _mallocTrimTimer.DisposeAsync();
         await CoordinatedShutdown.Get(_system).Run(CoordinatedShutdown.ClrExitReason.Instance);
         if (_page is not null)
         {
@@ -265,7 +267,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         _builtIn.Dispose();
         _routerFacts.Dispose();
         _systemd.Dispose();
-        _groups.Dispose();
+        _cgroups.Dispose();
         _addresses.Dispose();
         _clients.Dispose();
         _store.Dispose();
@@ -273,7 +275,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
 
     // Registers the shutdown steps that must be ordered, under Akka's phase timeouts. The actors stop after these
     // steps, and their ports are disposed last.
-    private void PlanEnd()
+    private void RegisterShutdownTasks()
     {
         var end = CoordinatedShutdown.Get(_system);
         end.AddTask(CoordinatedShutdown.PhaseServiceUnbind, "interface", async () =>
@@ -291,7 +293,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
             // host unless the next daemon feeds it in time.
             if (_isAllStopped || !MayRunSomething(View.Cib))
             {
-                _watchdog?.Farewell();
+                _watchdog?.DisarmOnExit();
             }
 
             _watchdog?.Dispose();
@@ -299,7 +301,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         });
     }
 
-    private void Hear<T>(Action<T> callback) =>
+    private void Subscribe<T>(Action<T> callback) =>
         _system.EventStream.Subscribe(new CallbackRef(_system, happened => callback((T)happened)), typeof(T));
 
     // Exits immediately without stopping resources. Fencing makes this safe.
@@ -321,9 +323,9 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     // True if the node has had no epoch for a while and is not shutting down. If corosync has died, the node cannot
     // rejoin until corosync is restarted.
     private bool IsWithoutEngine() => Volatile.Read(ref _inactiveAt) is not 0 and var at
-        && !Volatile.Read(ref _wasAsked) && TimeProvider.System.GetElapsedTime(at) >= s_engineInterval;
+        && !Volatile.Read(ref _isLeaveRequested) && TimeProvider.System.GetElapsedTime(at) >= s_engineInterval;
 
-    private static async Task Forever(CancellationToken cancel)
+    private static async Task WaitForCancellation(CancellationToken cancel)
     {
         var never = new TaskCompletionSource();
         await using var registration = cancel.Register(() => never.TrySetResult());
@@ -342,11 +344,12 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         .Where(pair => pair.Value is not null)
         .Select(pair => new KeyValuePair<string, string>(pair.Key, pair.Value!)));
 
-    private AlertPast? PastOfAlerts() => !_history.IsPersistent
-        ? null : new AlertPast((query, cancel) => Past(PastStreams.Steps, query, cancel), TimeProvider.System);
+    private AlertReplay? CreateAlertReplay() => !_history.IsPersistent
+        ? null
+        : new AlertReplay((query, cancel) => QueryHistory(HistoryStreams.Steps, query, cancel), TimeProvider.System);
 
-    private ResourceGroups GroupsOf(NodeSettings settings) =>
-        new(settings.Name, settings.RunFolder, LookAgain, TimeProvider.System)
+    private ResourceCgroups CreateCgroups(NodeSettings settings) =>
+        new(settings.Name, settings.RunDirectory, MonitorNow, TimeProvider.System)
         {
             LimitsOf = resource => ResourceLimits.Of(View.Cib.Configuration, resource),
             Warn = Warn,
@@ -354,15 +357,15 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
 
     // An external event only triggers the resource's monitor, whose result decides. For a clone instance, all local
     // instances are monitored.
-    private void LookAgain(string resource) =>
-        _node?.Tell(new ExecutorMessage.LookAgain(InstanceId.ResourceOf(resource)));
+    private void MonitorNow(string resource) =>
+        _node?.Tell(new ExecutorMessage.MonitorNow(InstanceId.ResourceOf(resource)));
 
-    private void Tell(bool isTrouble, string text) =>
-        Say(isTrouble ? LogLevel.WarningLevel : LogLevel.InfoLevel, text);
+    private void LogInfoOrWarning(bool isTrouble, string text) =>
+        Log(isTrouble ? LogLevel.WarningLevel : LogLevel.InfoLevel, text);
 
-    private void Warn(string text) => Say(LogLevel.WarningLevel, text);
+    private void Warn(string text) => Log(LogLevel.WarningLevel, text);
 
-    private void Say(LogLevel level, string text) => _log.Write(level, text);
+    private void Log(LogLevel level, string text) => _log.Write(level, text);
 
     private long Now() => _system.Scheduler.Now.ToUnixTimeSeconds();
 
@@ -370,33 +373,33 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
 
     private Action<CommitBatch>[] CreateCommitListeners()
     {
-        var prefetch = new ComingStarts(_groups, () => View, Now);
+        var prefetch = new CgroupPrefetch(_cgroups, () => View, Now);
         var warmUp = new WarmUp(() => View, Now);
         return
         [
             // The prefetch comes first, because a resource's start waits for its cgroup.
-            batch => prefetch.Hear(batch.Changes),
+            batch => prefetch.OnCommitted(batch.Changes),
             _history.OnCommitted,
-            batch => _alerts.Hear(batch.Before, batch.View, batch.Changes, batch.Now, batch.ClockOffset),
-            batch => _metrics?.Hear(batch.View, batch.Changes),
-            _ => warmUp.Hear(),
+            batch => _alerts.OnCommitted(batch.Before, batch.View, batch.Changes, batch.Now, batch.ClockOffset),
+            batch => _metrics?.OnCommitted(batch.View, batch.Changes),
+            _ => warmUp.OnStateChanged(),
         ];
     }
 
     private void OnReplica(object happened)
     {
-        if (happened is ReplicaEvent.LetterCame letter && !_clients.Heard(letter.Content))
+        if (happened is ReplicaEvent.DirectMessageReceived letter && !_clients.TryHandleMessage(letter.Content))
         {
             _history.OnDirectMessage(letter);
         }
 
-        if (happened is ReplicaEvent.Remembered past)
+        if (happened is ReplicaEvent.LogReplayed past)
         {
-            _history.Events.Remember(past.Changes, past.Before.Status);
-            _alerts.Hear(past.Before, past.View, past.Changes, _system.Scheduler.Now);
+            _history.Events.ReplayMembership(past.Changes, past.Before.Status);
+            _alerts.OnCommitted(past.Before, past.View, past.Changes, _system.Scheduler.Now);
         }
 
-        if (happened is not ReplicaEvent.Moved moved)
+        if (happened is not ReplicaEvent.StateChanged moved)
         {
             return;
         }
@@ -414,32 +417,32 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
             listener(batch);
         }
 
-        TellWaiting();
-        if (NodeBuild.Due(View, _version) is { } change
-            && !Interlocked.Exchange(ref _saysBuild, true))
+        SignalChange();
+        if (NodeBuild.PendingAnnouncement(View, _version) is { } change
+            && !Interlocked.Exchange(ref _isPublishingVersion, true))
         {
-            _ = SayBuild(change);
+            _ = PublishVersion(change);
         }
     }
 
-    private void TellWaiting() => Interlocked.Exchange(
-        ref _moved, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
+    private void SignalChange() => Interlocked.Exchange(
+        ref _stateChanged, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
 
-    private void OnHistory(HistoryNews news)
+    private void OnHistory(HistoryStatusMessage news)
     {
-        Say(news.IsTrouble ? LogLevel.WarningLevel : LogLevel.InfoLevel, news.Text);
+        Log(news.IsTrouble ? LogLevel.WarningLevel : LogLevel.InfoLevel, news.Text);
         _history.Events.Add(PastEvent.OfHistory, $"{_settings.Name}: {news.Text}", _system.Scheduler.Now);
-        TellWaiting();
+        SignalChange();
     }
 
-    private async Task SayBuild(CibChange change)
+    private async Task PublishVersion(CibChange change)
     {
         await Propose(change, _settings.Name, s_statusTimeout, CancellationToken.None);
-        Volatile.Write(ref _saysBuild, false);
+        Volatile.Write(ref _isPublishingVersion, false);
     }
 
-    private Task MarkAlerts(string text) => !View.IsActive ? Task.CompletedTask : Propose(
-        new CibChange.SetAttribute(_settings.Name, AlertMark.Attribute, text, IsPermanent: false, ""), _settings.Name,
+    private Task SaveAlertCursor(string text) => !View.IsActive ? Task.CompletedTask : Propose(
+        new CibChange.SetAttribute(_settings.Name, DeliveryCursor.Attribute, text, IsPermanent: false, ""), _settings.Name,
         s_statusTimeout, CancellationToken.None);
 
     private void OnEverythingStopped(EverythingStopped stopped)
@@ -467,11 +470,11 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     // would cancel the fencing request.
     private async Task EndUnlessFenced()
     {
-        using var limit = new CancellationTokenSource(s_fencedPatience);
+        using var limit = new CancellationTokenSource(s_fencingWaitTimeout);
         while (!limit.IsCancellationRequested && View.Cib.Status.Fencing.Any(record =>
             record.Target == _settings.Name && record is { State: FencingState.Pending, Action: not "on" }))
         {
-            await Task.WhenAny(NextChange(limit.Token), Forever(limit.Token));
+            await Task.WhenAny(NextChange(limit.Token), WaitForCancellation(limit.Token));
         }
 
         _end.TrySetResult(1);

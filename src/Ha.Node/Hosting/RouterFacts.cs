@@ -33,7 +33,7 @@ internal sealed class RouterFacts : IRouterFacts, IDisposable
     public RouterFacts(INodeGateway node, Func<long> now, TimeProvider time, string incarnation)
     {
         (_node, _now, _time, _incarnation) = (node, now, time, incarnation);
-        _ = Task.Run(() => Order(_end.Token));
+        _ = Task.Run(() => UpdateOrderLoop(_end.Token));
     }
 
     /// <inheritdoc/>
@@ -85,7 +85,7 @@ internal sealed class RouterFacts : IRouterFacts, IDisposable
     /// <inheritdoc/>
     public void Dispose() => _end.Cancel();
 
-    private async Task Order(CancellationToken end)
+    private async Task UpdateOrderLoop(CancellationToken end)
     {
         while (!end.IsCancellationRequested)
         {

@@ -11,7 +11,7 @@ internal static class ToolLinks
 
     /// <summary>Creates the links, pointing to ha-front if it is installed and otherwise to ha.</summary>
     /// <returns>An error message; empty on success.</returns>
-    public static string Make(string folder)
+    public static string Create(string folder)
     {
         // Use the application's base directory, because on a shared .NET runtime the process path may be the dotnet
         // host.

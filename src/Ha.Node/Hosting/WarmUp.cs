@@ -14,7 +14,7 @@ internal sealed class WarmUp(Func<ReplicaView> view, Func<long> now)
 
     /// <summary>Starts the warm-up once, when the node is first in an active epoch with resources configured. Does not
     /// block.</summary>
-    public void Hear()
+    public void OnStateChanged()
     {
         var latest = view();
         if (latest.IsActive && !latest.Cib.Configuration.Resources.IsEmpty && Interlocked.Exchange(ref _begun, 1) == 0)
@@ -26,6 +26,6 @@ internal sealed class WarmUp(Func<ReplicaView> view, Func<long> now)
     private async Task Play()
     {
         await Task.Delay(s_delay, TimeProvider.System);
-        PaperTakeover.Play(view(), now());
+        WarmUpFailover.Simulate(view(), now());
     }
 }

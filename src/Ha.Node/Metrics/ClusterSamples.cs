@@ -14,7 +14,7 @@ internal static class ClusterSamples
 
     // Bans that result from the placement of other resources, not from the node itself. They do not rule out a spare
     // node, because they change when those resources move.
-    private static readonly string[] s_companions =
+    private static readonly string[] s_relativeBanCauses =
     [
         Cause.ColocationWith, Cause.AntiColocation, Cause.GroupPredecessor, Cause.DependentWishes, Cause.InContainer,
         Cause.ContainerMissing, Cause.Move, Cause.CloneMax, Cause.CloneNodeMax, Cause.BelowZero,
@@ -22,7 +22,7 @@ internal static class ClusterSamples
 
     /// <summary>Adds the cluster's state metrics. Without an active epoch only quorum and health are reported, because
     /// other values may be stale.</summary>
-    public static void AddTo(MetricBoard board, ReplicaView view, Plan plan, StatusReply status)
+    public static void AddTo(MetricsSnapshot board, ReplicaView view, Plan plan, StatusReply status)
     {
         board.Add(ClusterMetrics.Quorate, status.Quorate);
         board.Add(ClusterMetrics.State, status.State switch
@@ -39,7 +39,7 @@ internal static class ClusterSamples
 
         board.Add(ClusterMetrics.Revision, status.Revision);
         board.Add(ClusterMetrics.FencingEnabled, status.FencingEnabled);
-        board.Add(ClusterMetrics.Paused, StatusView.IsPaused(view.Cib));
+        board.Add(ClusterMetrics.Paused, StatusView.IsInMaintenance(view.Cib));
         board.Add(ClusterMetrics.TransitionRunning, status.Transition != "settled");
         AddVotes(board, view.Cib);
         foreach (var node in status.Nodes)
@@ -71,7 +71,7 @@ internal static class ClusterSamples
     public static double FailCountOf(NodeState node, string resource) =>
         FailCounts(node).FirstOrDefault(count => count.Key == resource)?.Sum() ?? 0;
 
-    private static void AddVotes(MetricBoard board, Cib cib)
+    private static void AddVotes(MetricsSnapshot board, Cib cib)
     {
         var voters = cib.Configuration.Nodes.Where(node => node.Kind == NodeKind.Member).ToList();
         var expected = voters.Sum(node => node.Votes);
@@ -86,7 +86,7 @@ internal static class ClusterSamples
         }
     }
 
-    private static void AddStates(MetricBoard board, ResourceReply resource, string group)
+    private static void AddStates(MetricsSnapshot board, ResourceReply resource, string group)
     {
         foreach (var member in resource.Members)
         {
@@ -107,7 +107,7 @@ internal static class ClusterSamples
         }
     }
 
-    private static void AddPlanned(MetricBoard board, Plan plan, Configuration configuration)
+    private static void AddPlanned(MetricsSnapshot board, Plan plan, Configuration configuration)
     {
         var devices = configuration.Resources.OfType<Primitive>().Where(one => one.IsFencingDevice)
             .Select(one => one.Id).ToHashSet(StringComparer.Ordinal);
@@ -118,7 +118,7 @@ internal static class ClusterSamples
             }).Select(node => node.Name).ToList();
         var places = plan.Resources.Where(resource => resource.IsWanted).ToLookup(
             resource => resource.Collective.Length > 0 ? resource.Collective : resource.Id,
-            resource => ready.Where(node => !IsKeptFrom(resource, node)).ToList());
+            resource => ready.Where(node => !IsBannedFrom(resource, node)).ToList());
         foreach (var resource in plan.Resources)
         {
             board.Add(ClusterMetrics.ResourceWanted, resource.IsWanted, ("resource", resource.Id));
@@ -142,8 +142,9 @@ internal static class ClusterSamples
         }
     }
 
-    private static bool IsKeptFrom(ResourcePlan resource, string node) => resource.Reasons.Any(reason =>
-        reason.Score.IsBan && (reason.Node == node || reason.Node.Length == 0) && !s_companions.Contains(reason.Code));
+    private static bool IsBannedFrom(ResourcePlan resource, string node) => resource.Reasons.Any(reason =>
+        reason.Score.IsBan && (reason.Node == node || reason.Node.Length == 0) && !s_relativeBanCauses.Contains(
+            reason.Code));
 
     private static IEnumerable<IGrouping<string, double>> FailCounts(NodeState node) => node.Attributes
         .SelectMany(set => set.Values)

@@ -51,9 +51,9 @@ internal static class ExporterSamples
     /// <param name="view">The committed state.</param>
     /// <param name="plan">The scheduler's plan for that state.</param>
     /// <param name="changedAt">The time of the last configuration change; null if unknown.</param>
-    public static MetricBoard Of(ReplicaView view, Plan plan, DateTimeOffset? changedAt)
+    public static MetricsSnapshot Of(ReplicaView view, Plan plan, DateTimeOffset? changedAt)
     {
-        var (board, cib) = (new MetricBoard(), view.Cib);
+        var (board, cib) = (new MetricsSnapshot(), view.Cib);
         board.Add(s_quorate, view.Epoch is EpochState.Active or EpochState.Inactive { IsQuorate: true });
         if (!view.IsActive)
         {
@@ -61,7 +61,7 @@ internal static class ExporterSamples
         }
 
         board.Add(s_fencing, cib.Configuration.IsFencingEnabled);
-        board.Add(s_maintenance, Ha.Api.Views.StatusView.IsPaused(cib));
+        board.Add(s_maintenance, Ha.Api.Views.StatusView.IsInMaintenance(cib));
         if (changedAt is { } at)
         {
             board.Add(s_changed, at.ToUnixTimeSeconds());
@@ -95,7 +95,7 @@ internal static class ExporterSamples
     private static double NumberOf(Score score) =>
         score.IsBan ? double.NegativeInfinity : score.IsInfinity ? double.PositiveInfinity : score.Value;
 
-    private static void AddVotes(MetricBoard board, ReplicaView view)
+    private static void AddVotes(MetricsSnapshot board, ReplicaView view)
     {
         var voters = view.Cib.Configuration.Nodes.Where(node => node.Kind == NodeKind.Member).ToList();
         var members = voters.Where(node => ClusterTools.IsMember(view.Cib, node.Name)).ToList();
@@ -111,7 +111,7 @@ internal static class ExporterSamples
         }
     }
 
-    private static void AddNode(MetricBoard board, NodePlan node, Cib cib)
+    private static void AddNode(MetricsSnapshot board, NodePlan node, Cib cib)
     {
         var state = cib.Status.Find(node.Name);
         foreach (var (status, isSo) in ((string, bool)[])
@@ -137,7 +137,7 @@ internal static class ExporterSamples
         }
     }
 
-    private static void AddResource(MetricBoard board, Resource top, Plan plan, Cib cib)
+    private static void AddResource(MetricsSnapshot board, Resource top, Plan plan, Cib cib)
     {
         var all = ResourceTree.Of(top).ToList();
         var threshold = all.Select(one => one.Meta.Winner("migration-threshold"))
@@ -168,7 +168,7 @@ internal static class ExporterSamples
     }
 
     private static void AddStates(
-        MetricBoard board, Primitive primitive, ResourcePlan known, string node, (string Group, string Clone) whole)
+        MetricsSnapshot board, Primitive primitive, ResourcePlan known, string node, (string Group, string Clone) whole)
     {
         var role = node.Length == 0 ? "stopped"
             : known.PromotedOn.Contains(node) ? "promoted"

@@ -5,8 +5,8 @@ namespace Ha.Node.Metrics;
 /// seconds, becomes ha_unavailable_seconds_total.</param>
 /// <param name="Help">The description.</param>
 /// <param name="Unit">The UCUM unit; null for a dimensionless value.</param>
-/// <param name="Grows">True for a counter, which starts at zero when the daemon starts; false for a gauge.</param>
-internal sealed record Metric(string Name, string Help, string? Unit = null, bool Grows = false);
+/// <param name="IsCounter">True for a counter, which starts at zero when the daemon starts; false for a gauge.</param>
+internal sealed record Metric(string Name, string Help, string? Unit = null, bool IsCounter = false);
 
 /// <summary>The metrics that a node exports. A node without an active epoch reports only on itself, because its cluster
 /// state may be stale.</summary>
@@ -37,25 +37,25 @@ internal static class ClusterMetrics
         "ha.resource.not_running", "1, with the cause, for a resource that does not run as wanted: ha why says more");
 
     public static readonly Metric FailCount = new("ha.resource.fail_count", "Failures that count, by node");
-    public static readonly Metric Failures = new("ha.resource.failures", "Operations that failed", Grows: true);
+    public static readonly Metric Failures = new("ha.resource.failures", "Operations that failed", IsCounter: true);
 
     public static readonly Metric Operations = new(
-        "ha.operations", "Operations of agents; a monitor counts when what it says is new", Grows: true);
+        "ha.operations", "Operations of agents; a monitor counts when what it says is new", IsCounter: true);
 
     public static readonly Metric TimeoutRatio = new(
         "ha.operation.timeout_ratio", "How much of its time-out the last such operation took, for a day");
 
     public static readonly Metric Moves = new(
-        "ha.moves", "Moves to another node; of a promotable clone, of its promoted role", Grows: true);
+        "ha.moves", "Moves to another node; of a promotable clone, of its promoted role", IsCounter: true);
 
     public static readonly Metric Unavailable = new(
-        "ha.unavailable", "How long a wanted resource ran nowhere", "s", Grows: true);
+        "ha.unavailable", "How long a wanted resource ran nowhere", "s", IsCounter: true);
 
-    public static readonly Metric Transitions = new("ha.transitions", "Runs of a plan that are over", Grows: true);
+    public static readonly Metric Transitions = new("ha.transitions", "Runs of a plan that are over", IsCounter: true);
     public static readonly Metric TransitionRunning = new("ha.transition.running", "1 while there is something to do");
     public static readonly Metric SchedulerDuration = new("ha.scheduler.duration", "How long the last plan took", "s");
     public static readonly Metric FencingEnabled = new("ha.fencing.enabled", "1 where nodes may be fenced");
-    public static readonly Metric Fencing = new("ha.fencing", "Fencing of a node that is over", Grows: true);
+    public static readonly Metric Fencing = new("ha.fencing", "Fencing of a node that is over", IsCounter: true);
     public static readonly Metric Revision = new("ha.config.revision", "Number of the configuration");
 
     public static readonly Metric ConfigurationChanged = new(
@@ -67,25 +67,25 @@ internal static class ClusterMetrics
         "ha.vrrp.state", "1, with the present role of a virtual router on this host");
 
     public static readonly Metric RouterPriority = new("ha.vrrp.priority", "With what its checks add");
-    public static readonly Metric RouterTransitions = new("ha.vrrp.transitions", "Changes to and from active", Grows: true);
-    public static readonly Metric AdvertsSent = new("ha.vrrp.adverts_sent", "Adverts sent", Grows: true);
-    public static readonly Metric AdvertsReceived = new("ha.vrrp.adverts_received", "Adverts received", Grows: true);
+    public static readonly Metric RouterTransitions = new("ha.vrrp.transitions", "Changes to and from active", IsCounter: true);
+    public static readonly Metric AdvertsSent = new("ha.vrrp.adverts_sent", "Adverts sent", IsCounter: true);
+    public static readonly Metric AdvertsReceived = new("ha.vrrp.adverts_received", "Adverts received", IsCounter: true);
 
     public static readonly Metric AdvertErrors = new(
-        "ha.vrrp.advert_errors", "Adverts that were not taken, by reason", Grows: true);
+        "ha.vrrp.advert_errors", "Adverts that were not taken, by reason", IsCounter: true);
 
     public static readonly Metric Alerts = new(
-        "ha.alerts", "Notices by alerts { } that this node told, or gave up", Grows: true);
+        "ha.alerts", "Notices by alerts { } that this node told, or gave up", IsCounter: true);
 
     public static readonly Metric AlertsWaiting = new(
         "ha.alerts.waiting", "Notices whose receiver does not take them");
 
     public static readonly Metric Build = new("ha.build.info", "1, with the build that answers");
     public static readonly Metric Memory = new("ha.process.memory", "What the program has in memory", "By");
-    public static readonly Metric Processor = new("ha.process.cpu", "Processor time of the program", "s", Grows: true);
+    public static readonly Metric Processor = new("ha.process.cpu", "Processor time of the program", "s", IsCounter: true);
 
     public static readonly Metric Pauses = new(
-        "ha.process.pause", "How long the program stood still to collect garbage", "s", Grows: true);
+        "ha.process.pause", "How long the program stood still to collect garbage", "s", IsCounter: true);
 
     /// <summary>The gauges and counters that are sampled on each scrape.</summary>
     public static IReadOnlyList<Metric> All { get; } =

@@ -15,10 +15,10 @@ internal sealed class MetricExport(
     MetricMeter meter, Func<string, IEnumerable<KeyValuePair<string, object>>> origin, Action<MeterProviderBuilder> add)
     : IDisposable
 {
-    private const int LeastRoom = 64;
+    private const int MinCardinality = 64;
 
     // Enough for the duration histograms: about ten operations with three results each.
-    private const int RoomForTimes = 200;
+    private const int HistogramCardinality = 200;
 
     private readonly Dictionary<string, (HashSet<int> Seen, int Room)> _series = new(StringComparer.Ordinal);
     private string? _cluster;
@@ -28,9 +28,9 @@ internal sealed class MetricExport(
     /// cardinality limit would be exceeded.</summary>
     /// <param name="board">The snapshot to export next.</param>
     /// <param name="cluster">The cluster name.</param>
-    public MeterProvider For(MetricBoard board, string cluster)
+    public MeterProvider For(MetricsSnapshot board, string cluster)
     {
-        meter.Board = board;
+        meter.Snapshot = board;
         if (_provider is not null && _cluster == cluster && board.Names.All(name => Fits(name, board.Of(name))))
         {
             return _provider;
@@ -41,14 +41,14 @@ internal sealed class MetricExport(
         foreach (var name in board.Names)
         {
             var seen = board.Of(name).Select(HashOf).ToHashSet();
-            _series.Add(name, (seen, Math.Max(LeastRoom, 2 * seen.Count)));
+            _series.Add(name, (seen, Math.Max(MinCardinality, 2 * seen.Count)));
         }
 
         _cluster = cluster;
         var builder = Sdk.CreateMeterProviderBuilder()
             .SetResourceBuilder(ResourceBuilder.CreateEmpty().AddAttributes(origin(cluster)))
             .AddMeter(meter.Meter.Name)
-            .AddView(instrument => new MetricStreamConfiguration { CardinalityLimit = RoomOf(instrument) });
+            .AddView(instrument => new MetricStreamConfiguration { CardinalityLimit = CardinalityLimitOf(instrument) });
         add(builder);
         return _provider = builder.Build();
     }
@@ -56,16 +56,16 @@ internal sealed class MetricExport(
     /// <inheritdoc/>
     public void Dispose() => _provider?.Dispose();
 
-    private int RoomOf(Instrument instrument) =>
+    private int CardinalityLimitOf(Instrument instrument) =>
         _series.TryGetValue(instrument.Name, out var known) ? known.Room
-        : instrument is Histogram<double> ? RoomForTimes
-        : LeastRoom;
+        : instrument is Histogram<double> ? HistogramCardinality
+        : MinCardinality;
 
     private bool Fits(string name, IReadOnlyList<Measurement<double>> values)
     {
         if (!_series.TryGetValue(name, out var known))
         {
-            _series.Add(name, known = ([], LeastRoom));
+            _series.Add(name, known = ([], MinCardinality));
         }
 
         foreach (var value in values)

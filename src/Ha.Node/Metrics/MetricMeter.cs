@@ -5,7 +5,7 @@ namespace Ha.Node.Metrics;
 /// <summary>Exposes the latest metrics snapshot as observable instruments of a .NET meter.</summary>
 internal sealed class MetricMeter : IDisposable
 {
-    private volatile MetricBoard _board = new();
+    private volatile MetricsSnapshot _board = new();
 
     /// <summary>Creates the meter with one observable instrument for each metric.</summary>
     public MetricMeter(string name, IEnumerable<Metric> metrics)
@@ -13,7 +13,7 @@ internal sealed class MetricMeter : IDisposable
         Meter = new Meter(name);
         foreach (var metric in metrics)
         {
-            _ = metric.Grows
+            _ = metric.IsCounter
                 ? (Instrument)Meter.CreateObservableCounter(
                     metric.Name, () => _board.Of(metric.Name), metric.Unit, metric.Help)
                 : Meter.CreateObservableGauge(metric.Name, () => _board.Of(metric.Name), metric.Unit, metric.Help);
@@ -24,7 +24,7 @@ internal sealed class MetricMeter : IDisposable
     public Meter Meter { get; }
 
     /// <summary>The latest snapshot.</summary>
-    public MetricBoard Board
+    public MetricsSnapshot Snapshot
     {
         get => _board;
         set => _board = value;

@@ -17,15 +17,15 @@ internal sealed class MetricsPush : IAsyncDisposable
 
     /// <summary>Starts the push loop.</summary>
     /// <param name="settings">The collector URL and the interval.</param>
-    /// <param name="desk">The source of the metrics.</param>
+    /// <param name="source">The source of the metrics.</param>
     /// <param name="node">This node's name.</param>
     /// <param name="time">The clock.</param>
     /// <param name="log">Logs failure (with true) and recovery (with false).</param>
     public MetricsPush(
-        MetricsSettings settings, MetricsDesk desk, string node, TimeProvider time, Action<bool, string> log)
+        MetricsSettings settings, MetricsCollector source, string node, TimeProvider time, Action<bool, string> log)
     {
         _export = new MetricExport(
-            desk.Meter,
+            source.Meter,
             cluster =>
             [
                 new("service.name", "ha"), new("service.instance.id", node), new("host.name", Environment.MachineName),
@@ -37,7 +37,7 @@ internal sealed class MetricsPush : IAsyncDisposable
                 Protocol = OtlpExportProtocol.HttpProtobuf,
                 TimeoutMilliseconds = (int)s_timeout.TotalMilliseconds,
             }))));
-        _work = Task.Run(() => Send(settings, desk, time, log));
+        _work = Task.Run(() => Send(settings, source, time, log));
     }
 
     /// <inheritdoc/>
@@ -49,15 +49,16 @@ internal sealed class MetricsPush : IAsyncDisposable
         _end.Dispose();
     }
 
-    private async Task Send(MetricsSettings settings, MetricsDesk desk, TimeProvider time, Action<bool, string> log)
+    private async Task Send(
+        MetricsSettings settings, MetricsCollector source, TimeProvider time, Action<bool, string> log)
     {
         var hasFailed = false;
         try
         {
             while (true)
             {
-                var board = await desk.Board(_end.Token);
-                var isSent = _export.For(board, desk.ClusterName).ForceFlush((int)s_timeout.TotalMilliseconds);
+                var board = await source.Collect(_end.Token);
+                var isSent = _export.For(board, source.ClusterName).ForceFlush((int)s_timeout.TotalMilliseconds);
                 if (isSent == hasFailed)
                 {
                     hasFailed = !isSent;

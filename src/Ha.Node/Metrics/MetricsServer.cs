@@ -25,29 +25,29 @@ internal sealed class MetricsServer : IAsyncDisposable
     /// <summary>Starts the server. If the address is not yet assigned or is in use, binding is retried until it
     /// succeeds.</summary>
     /// <param name="settings">The listen address.</param>
-    /// <param name="desk">The source of the metrics.</param>
+    /// <param name="source">The source of the metrics.</param>
     /// <param name="certificate">The server certificate; null to serve without TLS.</param>
     /// <param name="time">The clock.</param>
     /// <param name="log">Logs failure (with true) and success (with false).</param>
     public MetricsServer(
-        MetricsSettings settings, MetricsDesk desk, PageCertificate? certificate, TimeProvider time,
-        Action<bool, string> log) => _work = Serve(settings, desk, certificate, time, log);
+        MetricsSettings settings, MetricsCollector source, WebCertificate? certificate, TimeProvider time,
+        Action<bool, string> log) => _work = Serve(settings, source, certificate, time, log);
 
     /// <summary>Responds to a scrape with the metrics text, or with an error for an invalid query.</summary>
-    public static async Task Answer(HttpContext context, MetricsDesk desk)
+    public static async Task Handle(HttpContext context, MetricsCollector source)
     {
         var query = new ApiQuery(context.Request.Query);
         var format = query.Text("format") ?? "";
-        if (query.Error.Length > 0 || format is not ("" or MetricsDesk.ExporterFormat))
+        if (query.Error.Length > 0 || format is not ("" or MetricsCollector.ExporterFormat))
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status400BadRequest, ExitCode.Usage,
                 query.Error.Length > 0 ? query.Error
-                    : $"format is '{UserText.Printable(format)}'; write {MetricsDesk.ExporterFormat}, or leave it out");
+                    : $"format is '{UserText.Printable(format)}'; write {MetricsCollector.ExporterFormat}, or leave it out");
             return;
         }
 
-        var text = await desk.Text(format, context.RequestAborted);
+        var text = await source.Text(format, context.RequestAborted);
         context.Response.ContentType = PrometheusText.ContentType;
         context.Response.ContentLength = text.Length;
         await context.Response.Body.WriteAsync(text, context.RequestAborted);
@@ -62,7 +62,7 @@ internal sealed class MetricsServer : IAsyncDisposable
     }
 
     private async Task Serve(
-        MetricsSettings settings, MetricsDesk desk, PageCertificate? certificate, TimeProvider time,
+        MetricsSettings settings, MetricsCollector source, WebCertificate? certificate, TimeProvider time,
         Action<bool, string> log)
     {
         var hasFailed = false;
@@ -70,7 +70,7 @@ internal sealed class MetricsServer : IAsyncDisposable
         {
             while (true)
             {
-                await using var app = Build(settings, desk, certificate);
+                await using var app = Build(settings, source, certificate);
                 try
                 {
                     certificate?.Prepare();
@@ -97,12 +97,12 @@ internal sealed class MetricsServer : IAsyncDisposable
         }
     }
 
-    private static WebApplication Build(MetricsSettings settings, MetricsDesk desk, PageCertificate? certificate)
+    private static WebApplication Build(MetricsSettings settings, MetricsCollector source, WebCertificate? certificate)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(options =>
         {
-            ApiServer.Limit(options);
+            ApiServer.ApplyLimits(options);
             options.Limits.MaxConcurrentConnections = MaxConnections;
             options.Limits.MaxRequestBodySize = 0;
             options.Listen(settings.Listen!, listen =>
@@ -119,7 +119,7 @@ internal sealed class MetricsServer : IAsyncDisposable
                 context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject, "there is /metrics, and nothing else")
             : !HttpMethods.IsGet(context.Request.Method) ? ApiServer.Refuse(
                 context, StatusCodes.Status405MethodNotAllowed, ExitCode.Usage, "/metrics takes GET")
-            : Answer(context, desk));
+            : Handle(context, source));
         return app;
     }
 }

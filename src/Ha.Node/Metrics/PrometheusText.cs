@@ -35,7 +35,7 @@ internal sealed class PrometheusText : IDisposable
         }));
 
     /// <summary>Renders a snapshot. Must not be called concurrently.</summary>
-    public async Task<byte[]> Of(MetricBoard board, string cluster)
+    public async Task<byte[]> Of(MetricsSnapshot board, string cluster)
     {
         var provider = _export.For(board, cluster);
         if (provider != _provider || _write is null)

@@ -8,7 +8,7 @@ namespace Ha.Node.Metrics;
 /// <param name="single">The socket of the standalone <c>ha vrrp run</c> process.</param>
 internal sealed class RouterReadings(string folder, string single) : IDisposable
 {
-    private readonly Dictionary<string, RouterLine> _lines = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ControlClient> _clients = new(StringComparer.Ordinal);
 
     /// <summary>Creates a reader for the VRRP sockets that are located next to the daemon's API socket.</summary>
     public static RouterReadings Of(string socket)
@@ -18,16 +18,16 @@ internal sealed class RouterReadings(string folder, string single) : IDisposable
     }
 
     /// <summary>Adds the metrics of each virtual router. A process that does not respond is skipped.</summary>
-    public async Task AddTo(MetricBoard board, string node, CancellationToken cancel)
+    public async Task AddTo(MetricsSnapshot board, string node, CancellationToken cancel)
     {
         string[] sockets =
         [
             .. File.Exists(single) ? [single] : Array.Empty<string>(),
             .. Directory.Exists(folder) ? Directory.GetFiles(folder, "*.sock") : [],
         ];
-        foreach (var gone in _lines.Keys.Except(sockets).ToList())
+        foreach (var gone in _clients.Keys.Except(sockets).ToList())
         {
-            _lines.Remove(gone, out var line);
+            _clients.Remove(gone, out var line);
             line?.Dispose();
         }
 
@@ -43,13 +43,13 @@ internal sealed class RouterReadings(string folder, string single) : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        foreach (var line in _lines.Values)
+        foreach (var line in _clients.Values)
         {
             line.Dispose();
         }
     }
 
-    internal static void Add(MetricBoard board, VrrpRouterReply router, string node)
+    internal static void Add(MetricsSnapshot board, VrrpRouterReply router, string node)
     {
         (string, string) id = ("router", router.Id), host = ("node", node);
         board.Add(ClusterMetrics.RouterState, 1, id, host, ("state", router.Role));
@@ -67,17 +67,17 @@ internal sealed class RouterReadings(string folder, string single) : IDisposable
 
     private Task<VrrpReply?> Ask(string socket, CancellationToken cancel)
     {
-        if (!_lines.TryGetValue(socket, out var line))
+        if (!_clients.TryGetValue(socket, out var line))
         {
-            _lines.Add(socket, line = new RouterLine(socket));
+            _clients.Add(socket, line = new ControlClient(socket));
         }
 
         return Ask(line, cancel);
     }
 
-    private static async Task<VrrpReply?> Ask(RouterLine line, CancellationToken cancel)
+    private static async Task<VrrpReply?> Ask(ControlClient line, CancellationToken cancel)
     {
-        var (text, _) = await line.Ask(new VrrpRequest { Do = "show" }, cancel);
+        var (text, _) = await line.Send(new VrrpRequest { Do = "show" }, cancel);
         return text is null ? null : JsonSerializer.Deserialize(text, VrrpJson.Default.VrrpReply);
     }
 }

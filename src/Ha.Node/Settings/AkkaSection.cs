@@ -45,7 +45,7 @@ internal static partial class AkkaSection
         foreach (var field in section.Fields)
         {
             var name = above + field.Name;
-            var model = ModelOf(name);
+            var model = ReferenceKeyOf(name);
             if (s_fixed.FirstOrDefault(one => one.Name == name) is { Instead: { } instead })
             {
                 diagnostics.Error("HA3006", field.At, $"'akka.{name}' is not to be changed", instead);
@@ -60,7 +60,7 @@ internal static partial class AkkaSection
             {
                 Check(inner, name + ".", known, diagnostics);
             }
-            else if (Wrong(field.Value, known.GetValue(model), name) is { } wrong)
+            else if (ValueError(field.Value, known.GetValue(model), name) is { } wrong)
             {
                 diagnostics.Error("HA3008", field.Value.At, $"'akka.{name}' is {wrong}");
             }
@@ -68,11 +68,11 @@ internal static partial class AkkaSection
     }
 
     // Any shutdown phase may have a timeout. It is validated like default-phase-timeout.
-    private static string ModelOf(string name) =>
+    private static string ReferenceKeyOf(string name) =>
         name.StartsWith("coordinated-shutdown.phases.", StringComparison.Ordinal)
         && name.EndsWith(".timeout", StringComparison.Ordinal) ? "coordinated-shutdown.default-phase-timeout" : name;
 
-    private static string? Wrong(HoconValue value, Akka.Configuration.Hocon.HoconValue before, string name)
+    private static string? ValueError(HoconValue value, Akka.Configuration.Hocon.HoconValue before, string name)
     {
         if (before.IsObject() || before.IsArray() || value is not HoconScalar { IsNull: false } scalar)
         {

@@ -27,7 +27,7 @@ internal static class NodeFile
         new("key-file", "The embedded engine's key, the same on all nodes", "/etc/ha/cluster.key", Kind.Path,
             (settings, value) => settings with { KeyFile = value }),
         new("state-folder", "Where the cluster's log and this node's history are kept", "/var/lib/ha", Kind.Path,
-            (settings, value) => settings with { StateFolder = value }),
+            (settings, value) => settings with { StateDirectory = value }),
         new("history-events", "How many events this node keeps, for ha events: 100,000 take about 30 MB of disk; 0 keeps "
             + "none beyond the program's end", "100000", Kind.Count,
             (settings, value) => settings with { HistoryEvents = int.Parse(value, CultureInfo.InvariantCulture) }),
@@ -41,11 +41,11 @@ internal static class NodeFile
         new("ocf-root", "OCF_ROOT: the folder above resource.d", "/usr/lib/ocf", Kind.Path,
             (settings, value) => settings with { OcfRoot = value }),
         new("init-folder", "Where init scripts are", "/etc/init.d", Kind.Path,
-            (settings, value) => settings with { InitFolder = value }),
+            (settings, value) => settings with { InitDirectory = value }),
         new("fence-folder", "Where fence agents are", "/usr/sbin", Kind.Path,
-            (settings, value) => settings with { FenceFolder = value }),
+            (settings, value) => settings with { FenceDirectory = value }),
         new("tool-folder", "Where the helper commands for agents are linked", "/run/ha/tools", Kind.Path,
-            (settings, value) => settings with { ToolFolder = value }),
+            (settings, value) => settings with { ToolDirectory = value }),
         new("allow-plaintext-ring", "Go on although corosync does not encrypt: anyone on its network can then command "
             + "the cluster", "false", Kind.Boolean,
             (settings, value) => settings with { AllowPlaintextRing = HoconUnits.Boolean(value) == true }),
@@ -138,7 +138,7 @@ internal static class NodeFile
         {
             foreach (var field in root.Fields)
             {
-                settings = Take(settings, field, diagnostics);
+                settings = ApplyField(settings, field, diagnostics);
             }
         }
         else if (document.Root is { } other)
@@ -164,7 +164,7 @@ internal static class NodeFile
         return text.ToString();
     }
 
-    private static NodeSettings Take(
+    private static NodeSettings ApplyField(
         NodeSettings settings, HoconField field, DiagnosticList diagnostics, string above = "")
     {
         var name = above + field.Name;
@@ -172,7 +172,7 @@ internal static class NodeFile
         {
             if (field.Value is HoconObject inner)
             {
-                return inner.Fields.Aggregate(settings, (all, each) => Take(all, each, diagnostics, name + "."));
+                return inner.Fields.Aggregate(settings, (all, each) => ApplyField(all, each, diagnostics, name + "."));
             }
 
             diagnostics.Error(
@@ -205,7 +205,7 @@ internal static class NodeFile
             return settings;
         }
 
-        if (Wrong(known.Kind, scalar.Text) is { } wrong)
+        if (ValueError(known.Kind, scalar.Text) is { } wrong)
         {
             diagnostics.Error("HA3004", scalar.At, $"'{name}' {wrong}");
             return settings;
@@ -214,7 +214,7 @@ internal static class NodeFile
         return known.Apply(settings, scalar.Text);
     }
 
-    private static string? Wrong(Kind kind, string text) => kind switch
+    private static string? ValueError(Kind kind, string text) => kind switch
     {
         Kind.Name when text.Length is 0 or > 255
             || text.Any(letter => char.IsControl(letter) || letter is ' ' or '/') => "is no name of a node; write it as in nodes.conf or corosync.conf",
@@ -239,7 +239,7 @@ internal static class NodeFile
         Kind.Collector when text != "none" && !(Uri.TryCreate(text, UriKind.Absolute, out var place)
             && place.Scheme is "http" or "https" && place.UserInfo.Length == 0) =>
             $"is '{text}'; write none, or the whole address, such as http://127.0.0.1:4318/v1/metrics",
-        Kind.Database when text != "none" && HistoryServer.Wrong(text) is { } wrong => wrong,
+        Kind.Database when text != "none" && HistoryServer.Validate(text) is { } wrong => wrong,
         // Do not echo the value, which may be the password itself.
         Kind.Secret when text != "none" && !SecretChecks.IsReference(text) =>
             "names no secret; keep the password with ha secret set NAME, and write \"secret://NAME\" here",

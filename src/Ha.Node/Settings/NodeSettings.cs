@@ -29,7 +29,7 @@ internal sealed record NodeSettings
     public bool IsEmbedded => Engine == "embedded" || (Engine == "auto" && !File.Exists(CorosyncFile));
 
     /// <summary>The directory for persistent state, including the replicated log.</summary>
-    public string StateFolder { get; init; } = "/var/lib/ha";
+    public string StateDirectory { get; init; } = "/var/lib/ha";
 
     /// <summary>The number of events kept in the history; 0 disables the history.</summary>
     public int HistoryEvents { get; init; } = 100_000;
@@ -45,7 +45,7 @@ internal sealed record NodeSettings
 
     /// <summary>The directory that records running operations for the next daemon run. It is next to the socket's
     /// directory, not inside it, because systemd by default removes that directory when the unit stops.</summary>
-    public string OperationFolder => $"{Path.GetDirectoryName(Socket) ?? "/run/ha"}-operations";
+    public string OperationDirectory => $"{Path.GetDirectoryName(Socket) ?? "/run/ha"}-operations";
 
     /// <summary>The file that passes the watchdog's state to the next daemon run. Only a reboot clears it.</summary>
     public string WatchdogRecord => $"{Path.GetDirectoryName(Socket) ?? "/run/ha"}-watchdog";
@@ -54,16 +54,16 @@ internal sealed record NodeSettings
     public string OcfRoot { get; init; } = OcfAgents.DefaultRoot;
 
     /// <summary>The directory of LSB init scripts.</summary>
-    public string InitFolder { get; init; } = LsbAgents.DefaultFolder;
+    public string InitDirectory { get; init; } = LsbAgents.DefaultDirectory;
 
     /// <summary>The runtime directory, which contains systemd's sockets.</summary>
-    public string RunFolder { get; init; } = "/run";
+    public string RunDirectory { get; init; } = "/run";
 
     /// <summary>The directory of fence agents.</summary>
-    public string FenceFolder { get; init; } = FenceAgents.DefaultFolder;
+    public string FenceDirectory { get; init; } = FenceAgents.DefaultDirectory;
 
     /// <summary>The directory of the tools that agents call, such as crm_attribute.</summary>
-    public string ToolFolder { get; init; } = "/run/ha/tools";
+    public string ToolDirectory { get; init; } = "/run/ha/tools";
 
     /// <summary>True to run even if corosync's traffic is not encrypted.</summary>
     public bool AllowPlaintextRing { get; init; }
@@ -84,12 +84,12 @@ internal sealed record NodeSettings
     public MetricsSettings Metrics { get; init; } = new();
 
     /// <summary>The web UI's listen address and certificate.</summary>
-    public PageSettings Page { get; init; } = new();
+    public WebSettings Page { get; init; } = new();
 
     /// <summary>How long a clean shutdown waits while no operation is in progress.</summary>
     public TimeSpan LeaveTimeout { get; init; } = TimeSpan.FromMinutes(2);
 
     /// <summary>Returns this node's secret store: files in the state directory, and systemd credentials.</summary>
     public SecretStore OpenSecrets() => new(
-        Path.Combine(StateFolder, "secrets"), Environment.GetEnvironmentVariable("CREDENTIALS_DIRECTORY"));
+        Path.Combine(StateDirectory, "secrets"), Environment.GetEnvironmentVariable("CREDENTIALS_DIRECTORY"));
 }

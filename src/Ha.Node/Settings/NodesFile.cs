@@ -26,11 +26,11 @@ internal static class NodesFile
     public static (NodeList? List, IReadOnlyList<Diagnostic> Diagnostics) Read(string file, byte[] bytes)
     {
         var document = HoconDocument.Parse(file, bytes);
-        var reading = new Reading();
+        var reading = new FieldReader();
         NodeList? list = null;
         if (document.Root is HoconObject root)
         {
-            reading.Know(root, s_keys);
+            reading.CheckKeys(root, s_keys);
             var defaults = new NodeList();
             var nodes = reading.Body(root.Get("nodes"), "nodes") is { } body
                 ? body.Fields.Select(field => NodeOf(reading, field)).ToValueList() : [];
@@ -44,7 +44,7 @@ internal static class NodesFile
                     root.Get("last-id"), "last-id", nodes.Select(node => node.Id).DefaultIfEmpty().Max()),
                 Nodes = nodes,
             };
-            if (!reading.HasErrors && !document.HasErrors && NodeListChecks.Mistake(list) is { Length: > 0 } mistake)
+            if (!reading.HasErrors && !document.HasErrors && NodeListChecks.FirstError(list) is { Length: > 0 } mistake)
             {
                 reading.Error(root.Get("nodes")?.At ?? root.At, mistake);
             }
@@ -79,11 +79,11 @@ internal static class NodesFile
         return text.Append("}\n").ToString();
     }
 
-    private static EngineNode NodeOf(Reading reading, HoconField field)
+    private static EngineNode NodeOf(FieldReader reading, HoconField field)
     {
         if (NameChecks.Problem(field.Name) is { } problem)
         {
-            reading.Error(field.At, $"'{NameChecks.Shown(field.Name)}' cannot be a name: {problem}; {NameChecks.Fix}");
+            reading.Error(field.At, $"'{NameChecks.ForDisplay(field.Name)}' cannot be a name: {problem}; {NameChecks.Fix}");
         }
 
         if (reading.Body(field.Value, field.Name) is not { } body)
@@ -91,7 +91,7 @@ internal static class NodesFile
             return new EngineNode(0, field.Name, 1, []);
         }
 
-        reading.Know(body, s_nodeKeys);
+        reading.CheckKeys(body, s_nodeKeys);
         var addresses = body.Get("addresses") switch
         {
             HoconArray list => list.Items,
@@ -104,7 +104,7 @@ internal static class NodesFile
     }
 
     // Reads typed values and collects all errors with their locations.
-    private sealed class Reading
+    private sealed class FieldReader
     {
         private readonly DiagnosticList _list = new();
 
@@ -114,7 +114,7 @@ internal static class NodesFile
 
         public void Error(Position at, string message) => _list.Error("HA3101", at, message);
 
-        public void Know(HoconObject body, string[] keys)
+        public void CheckKeys(HoconObject body, string[] keys)
         {
             foreach (var field in body.Fields.Where(field => !keys.Contains(field.Name, StringComparer.Ordinal)))
             {

@@ -146,15 +146,15 @@ internal static class LiveGraph
             parameters.AddRange(former);
         }
 
-        var told = ValueMap<string>.Of(meta);
+        var metaValues = ValueMap<string>.Of(meta);
         var task = OperationDigests.TaskOfParameters(action.Task, action.IntervalMs);
         return known with
         {
-            Timeout = TimeSpan.FromMilliseconds(Number(told, "timeout", DefaultTimeoutMs)),
-            StartDelay = TimeSpan.FromMilliseconds(Number(told, "start_delay", 0)),
-            TargetExitCode = (int)Number(told, "op_target_rc", 0),
+            Timeout = TimeSpan.FromMilliseconds(Number(metaValues, "timeout", DefaultTimeoutMs)),
+            StartDelay = TimeSpan.FromMilliseconds(Number(metaValues, "start_delay", 0)),
+            TargetExitCode = (int)Number(metaValues, "op_target_rc", 0),
             Parameters = ValueMap<string>.Of(parameters),
-            Meta = told,
+            Meta = metaValues,
             Digest = OperationDigests.Of(run, resource, task, action.IntervalMs, node),
         };
     }

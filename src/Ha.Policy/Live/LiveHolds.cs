@@ -9,11 +9,11 @@ namespace Ha.Policy.Live;
 /// probed.</summary>
 internal sealed class LiveHolds
 {
-    private readonly Dictionary<(string Resource, string Node), HistoryEntry> _underWay = [];
+    private readonly Dictionary<(string Resource, string Node), HistoryEntry> _inProgress = [];
     private readonly HashSet<(string Key, string Node)> _recurring = [];
-    private readonly List<PolicyNode> _unseen = [];
-    private readonly HashSet<PolicyNode> _looking = [];
-    private readonly PolicyNode? _dangerous;
+    private readonly List<PolicyNode> _pendingNodes = [];
+    private readonly HashSet<PolicyNode> _probingNodes = [];
+    private readonly PolicyNode? _uncleanNode;
     private readonly PolicyRun _run;
 
     public LiveHolds(PolicyRun run)
@@ -24,9 +24,9 @@ internal sealed class LiveHolds
             // Find recently joined nodes that are still probing. Planned and running probes both appear as actions in
             // the run.
             if (action is { IntervalMs: 0, IsOptional: false, IsRunnable: true, Node: { State: { } seen } looked }
-                && action.Is(Tasks.Monitor) && run.Now < seen.ProcessSince + LiveInput.ProgramGraceSeconds)
+                && action.Is(Tasks.Monitor) && run.Now < seen.ProcessSince + LiveInput.DaemonGraceSeconds)
             {
-                _looking.Add(looked);
+                _probingNodes.Add(looked);
             }
         }
 
@@ -39,20 +39,20 @@ internal sealed class LiveHolds
 
             if (node is { IsPending: true, State: { IsMember: true, Expected: "member" } })
             {
-                _unseen.Add(node);
+                _pendingNodes.Add(node);
             }
 
-            if (_dangerous is null && run.Options.IsFencingEnabled && node is { IsUnclean: true, IsRemoteKind: false }
+            if (_uncleanNode is null && run.Options.IsFencingEnabled && node is { IsUnclean: true, IsRemoteKind: false }
                 && !node.IsToBeFenced)
             {
-                _dangerous = node;
+                _uncleanNode = node;
             }
         }
     }
 
     /// <summary>Returns the operation in progress for a resource (given by its history ID) on a node; null if there is
     /// none.</summary>
-    public HistoryEntry? UnderWay(string resource, string node) => _underWay.GetValueOrDefault((resource, node));
+    public HistoryEntry? InProgress(string resource, string node) => _inProgress.GetValueOrDefault((resource, node));
 
     /// <summary>Returns why an action must wait. The code is empty if it need not wait.</summary>
     public Why Of(PolicyAction action)
@@ -62,7 +62,7 @@ internal sealed class LiveHolds
             return new Why(Cause.None, "");
         }
 
-        if (UnderWay(resource.HistoryId, node.Name) is { } busy)
+        if (InProgress(resource.HistoryId, node.Name) is { } busy)
         {
             return new Why(Cause.Running, $"{busy.Operation} is running on {node.Name}");
         }
@@ -74,19 +74,19 @@ internal sealed class LiveHolds
         }
 
         if ((action.Is(Tasks.Stop) || action.Is(Tasks.Demote)) && resource.ActiveOn.Count == 1
-            && _looking.Contains(node))
+            && _probingNodes.Contains(node))
         {
             // A newly started daemon probes resources one after another. A resource that has not been probed yet may be
             // one that this resource depends on.
             return new Why(Cause.WaitsForProbe, $"not all is known yet of what runs on {node.Name}");
         }
 
-        if (action.Is(Tasks.Promote) && PromotedOutOfReach(resource) is { } held)
+        if (action.Is(Tasks.Promote) && PromotedOnPendingNode(resource) is { } held)
         {
             return new Why(Cause.NodePending, $"it may be promoted on {held.Name}, whose program has not joined yet");
         }
 
-        if (action.Is(Tasks.Promote) && NotLookedAt(resource) is { } unknown)
+        if (action.Is(Tasks.Promote) && UnprobedNode(resource) is { } unknown)
         {
             return new Why(Cause.WaitsForProbe, $"its state on {unknown.Name} is not known yet");
         }
@@ -98,7 +98,7 @@ internal sealed class LiveHolds
 
     // Returns a node where the resource has not been probed yet and so might already be promoted. Starts are ordered
     // after probes anyway, but the promotion of a running instance is not.
-    private PolicyNode? NotLookedAt(PolicyResource resource)
+    private PolicyNode? UnprobedNode(PolicyResource resource)
     {
         if (!_run.Options.IsProbing)
         {
@@ -122,7 +122,7 @@ internal sealed class LiveHolds
     // Returns a pending node whose promoted instance would make the clone exceed promoted-max. That instance cannot be
     // demoted at the moment but still counts. Ordering does not cover this case, because "demote before promote"
     // applies only if both actions are scheduled.
-    private static PolicyNode? PromotedOutOfReach(PolicyResource resource)
+    private static PolicyNode? PromotedOnPendingNode(PolicyResource resource)
     {
         var clone = resource.Parent;
         while (clone is not null && clone.Kind != ResourceKind.Clone)
@@ -154,12 +154,12 @@ internal sealed class LiveHolds
 
     private Why OfStart(PolicyResource resource)
     {
-        if (_dangerous is not null)
+        if (_uncleanNode is not null)
         {
-            return new Why(Cause.NodeUnclean, $"{_dangerous.Name} is unclean: {NodeCauses.Unclean(_run, _dangerous)}");
+            return new Why(Cause.NodeUnclean, $"{_uncleanNode.Name} is unclean: {NodeCauses.Unclean(_run, _uncleanNode)}");
         }
 
-        foreach (var node in _unseen)
+        foreach (var node in _pendingNodes)
         {
             if (!HasHistory(node.State!, resource.HistoryId))
             {
@@ -202,7 +202,7 @@ internal sealed class LiveHolds
 
                 if (entry.Interval == TimeSpan.Zero)
                 {
-                    _underWay.TryAdd((history.ResourceId, state.Name), entry);
+                    _inProgress.TryAdd((history.ResourceId, state.Name), entry);
                 }
                 else
                 {

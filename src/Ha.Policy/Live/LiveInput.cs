@@ -14,7 +14,7 @@ internal static class LiveInput
 {
     /// <summary>How long a node may stay in the membership without its daemon before it counts as failed. This is long
     /// enough for a daemon restart, which stops no resources.</summary>
-    public const int ProgramGraceSeconds = 20;
+    public const int DaemonGraceSeconds = 20;
 
     private const string Shutdown = "shutdown";
     private const string FailureRecord = "_last_failure_0";
@@ -27,7 +27,8 @@ internal static class LiveInput
         foreach (var state in cib.Status.Nodes)
         {
             var configured = cib.Configuration.Nodes.FirstOrDefault(one => one.Name == state.Name);
-            if (NodeOf(LeftBehind(cib, DampenedValues.At(state, now)), configured, isStartupFencing, now) is { } node)
+            if (NodeOf(MarkIncompleteShutdown(cib, DampenedValues.At(state, now)), configured, isStartupFencing,
+                now) is { } node)
             {
                 nodes.Add(IsToBeFenced(cib, state) ? WithTermination(node) : node);
             }
@@ -39,7 +40,7 @@ internal static class LiveInput
             Configuration = cib.Configuration with
             {
                 Constraints = ConstraintsOf(cib),
-                Properties = WatchdogPromise.Asked(cib.Configuration) is null
+                Properties = WatchdogPromise.ConfiguredTimeout(cib.Configuration) is null
                     ? cib.Configuration.Properties : cib.Configuration.Properties.Add(Watchdogs(cib)),
             },
             // A coordinator that plans has had quorum before, so a lack of quorum is a loss of quorum and not the
@@ -72,7 +73,7 @@ internal static class LiveInput
     /// the node is not a member.</summary>
     public static long? GraceEndsAt(NodeState state) =>
         state is { IsMember: true, IsProcessUp: not true, Expected: "member", ProcessSince: > 0 }
-            ? state.ProcessSince + ProgramGraceSeconds
+            ? state.ProcessSince + DaemonGraceSeconds
             : null;
 
     // A member whose daemon has exited or has not reported yet is treated as pending during the grace period.
@@ -121,16 +122,16 @@ internal static class LiveInput
 
     // A node that began to shut down but disappeared before stopping all its resources did not shut down cleanly: they
     // may still be running. Unmanaged resources do not count.
-    private static NodeState LeftBehind(Cib cib, NodeState state) =>
+    private static NodeState MarkIncompleteShutdown(Cib cib, NodeState state) =>
         state is { IsMember: true, IsProcessUp: true } || !IsStopping(state)
-        || !ActivityChecks.MayRun(state).Any(id => !HandsOffChecks.IsUnmanaged(cib, id, state.Name))
+        || !ActivityChecks.MayRun(state).Any(id => !MaintenanceRules.IsUnmanaged(cib, id, state.Name))
             ? state
             : state with
             {
                 Attributes = state.Attributes.Select(set => set with
                 {
                     Values = set.Values.Select(pair => pair.Name == Shutdown
-                        ? pair with { Name = NodeStates.CutShort } : pair).ToValueList(),
+                        ? pair with { Name = NodeStates.IncompleteShutdown } : pair).ToValueList(),
                 }).ToValueList(),
             };
 
@@ -184,14 +185,14 @@ internal static class LiveInput
             var isForgotten = false;
             foreach (var entry in history.Entries)
             {
-                isForgotten |= IsForgotten(state, history.ResourceId, entry);
+                isForgotten |= IsClearedFailure(state, history.ResourceId, entry);
             }
 
             known.Add(isForgotten
                 ? history with
                 {
                     Entries = history.Entries
-                        .Where(entry => !IsForgotten(state, history.ResourceId, entry)).ToValueList(),
+                        .Where(entry => !IsClearedFailure(state, history.ResourceId, entry)).ToValueList(),
                 }
                 : history);
         }
@@ -201,7 +202,7 @@ internal static class LiveInput
     }
 
     // A failure entry in the history is ignored once its fail count has been cleared.
-    private static bool IsForgotten(NodeState state, string resourceId, HistoryEntry entry)
+    private static bool IsClearedFailure(NodeState state, string resourceId, HistoryEntry entry)
     {
         if (!entry.Id.EndsWith(FailureRecord, StringComparison.Ordinal))
         {

@@ -70,7 +70,7 @@ internal static class LiveResources
             ? []
             : instances.OrderBy(instance => instance.Id.Length).ThenBy(instance => instance.Id, StringComparer.Ordinal)
                 .Select(report.Of).ToList();
-        var whole = !isCloned && parts.Count == 1 ? parts[0] : Whole(id, parts);
+        var whole = !isCloned && parts.Count == 1 ? parts[0] : Combine(id, parts);
         var targets = Names(run, node => instances.Exists(instance => instance.AssignedTo == node));
         return whole with
         {
@@ -91,7 +91,7 @@ internal static class LiveResources
     }
 
     // The combined entry takes its cause from the first instance that is not running as configured.
-    private static ResourcePlan Whole(string id, List<ResourcePlan> parts)
+    private static ResourcePlan Combine(string id, List<ResourcePlan> parts)
     {
         var first = parts.Find(part => part.Code.Length > 0 && part.IsWanted) ?? parts.FirstOrDefault();
         return first is null
@@ -105,7 +105,7 @@ internal static class LiveResources
         {
             foreach (var instance in instances)
             {
-                if (holds.UnderWay(instance.HistoryId, node.Name) is { } entry)
+                if (holds.InProgress(instance.HistoryId, node.Name) is { } entry)
                 {
                     return $"{entry.Operation} on {node.Name}";
                 }

@@ -8,14 +8,14 @@ namespace Ha.Policy.Rules;
 /// <param name="OffsetSeconds">The number of seconds that local time is ahead of UTC.</param>
 internal readonly record struct CalendarTime(int Year, int DayOfYear, int SecondOfDay, int OffsetSeconds)
 {
-    public const int SecondsOfDay = 86_400;
+    public const int SecondsPerDay = 86_400;
     private const int FirstYear = 1;
     private const int LastYear = 9999;
 
     /// <summary>The Unix time in seconds.</summary>
     public long EpochSeconds =>
         DaysBefore(Year) + DayOfYear - 1 is var days
-            ? (days * SecondsOfDay) + SecondOfDay - OffsetSeconds
+            ? (days * SecondsPerDay) + SecondOfDay - OffsetSeconds
             : 0;
 
     /// <summary>The month, 1 to 12.</summary>
@@ -38,8 +38,8 @@ internal readonly record struct CalendarTime(int Year, int DayOfYear, int Second
     /// <summary>Converts a Unix time in seconds, clamping it to the supported years.</summary>
     public static CalendarTime At(long epochSeconds, int offsetSeconds)
     {
-        var first = DaysBefore(FirstYear) * SecondsOfDay;
-        var last = (DaysBefore(LastYear + 1) * SecondsOfDay) - 1;
+        var first = DaysBefore(FirstYear) * SecondsPerDay;
+        var last = (DaysBefore(LastYear + 1) * SecondsPerDay) - 1;
         var seconds = Math.Clamp(epochSeconds + offsetSeconds, first, last);
         var date = DateTime.UnixEpoch.AddSeconds(seconds);
         return new CalendarTime(date.Year, date.DayOfYear, (int)date.TimeOfDay.TotalSeconds, offsetSeconds);

@@ -80,8 +80,8 @@ internal static class DateRules
             {
                 "years" => end.AddYears(count),
                 "months" => end.AddMonths(count),
-                "weeks" => end.AddSeconds(7L * CalendarTime.SecondsOfDay * count),
-                "days" => end.AddSeconds((long)CalendarTime.SecondsOfDay * count),
+                "weeks" => end.AddSeconds(7L * CalendarTime.SecondsPerDay * count),
+                "days" => end.AddSeconds((long)CalendarTime.SecondsPerDay * count),
                 "hours" => end.AddSeconds(3600L * count),
                 "minutes" => end.AddSeconds(60L * count),
                 _ => end.AddSeconds(count),

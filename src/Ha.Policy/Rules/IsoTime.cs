@@ -115,7 +115,7 @@ internal static class IsoTime
         }
 
         var seconds = (parts[0] * 3600) + (parts[1] * 60) + parts[2];
-        return parts[1] < 60 && parts[2] < 60 && seconds <= CalendarTime.SecondsOfDay ? seconds : null;
+        return parts[1] < 60 && parts[2] < 60 && seconds <= CalendarTime.SecondsPerDay ? seconds : null;
     }
 
     // Parses an unsigned number with at most the given number of digits. Returns -1 for any other text.

@@ -47,11 +47,11 @@ public static class RuleEvaluator
     }
 
     /// <summary>Returns true if the rule's result depends on node attributes.</summary>
-    public static bool LooksAtNode(Rule rule)
+    public static bool DependsOnNode(Rule rule)
     {
         foreach (var expression in rule.Expressions)
         {
-            if (expression is AttributeExpression || (expression is Rule inner && LooksAtNode(inner)))
+            if (expression is AttributeExpression || (expression is Rule inner && DependsOnNode(inner)))
             {
                 return true;
             }
@@ -72,7 +72,7 @@ public static class RuleEvaluator
 
     private static bool HoldsFor(AttributeExpression expression, in RuleInput input)
     {
-        if (expression.Attribute.Length == 0 || !IsKnown(expression))
+        if (expression.Attribute.Length == 0 || !IsValid(expression))
         {
             return false;
         }
@@ -96,7 +96,7 @@ public static class RuleEvaluator
 
     // An unknown type or value source, or a missing value, makes the expression false, even for an operation such as
     // "ne" that would otherwise be true.
-    private static bool IsKnown(AttributeExpression expression) =>
+    private static bool IsValid(AttributeExpression expression) =>
         expression.Type?.ToLowerInvariant() is null or "string" or "integer" or "number" or "version"
         && expression.ValueSource?.ToLowerInvariant() is null or "literal" or "param" or "meta"
         && (expression.Value is not null || expression.Operation.ToLowerInvariant() is "defined" or "not_defined");

@@ -25,8 +25,8 @@ internal static class Scheduler
     ];
 
     /// <summary>Unpacks the CIB into the current cluster state without making any scheduling decisions.</summary>
-    public static PolicyRun View(Cib cib, long now, bool withScores = false, bool withReasons = false) =>
-        ViewStages.Read(cib, now, withScores, withReasons, isLive: false);
+    public static PolicyRun Unpack(Cib cib, long now, bool withScores = false, bool withReasons = false) =>
+        UnpackStages.Read(cib, now, withScores, withReasons, isLive: false);
 
     /// <summary>Runs all stages. The transition graph, the summary and the scores are derived from the returned
     /// run.</summary>
@@ -39,7 +39,7 @@ internal static class Scheduler
     public static PolicyRun Run(
         Cib cib, long now, bool withScores = false, bool withReasons = false, bool isLive = false)
     {
-        var run = ViewStages.Read(cib, now, withScores, withReasons, isLive);
+        var run = UnpackStages.Read(cib, now, withScores, withReasons, isLive);
         Decide(run);
         return run;
     }

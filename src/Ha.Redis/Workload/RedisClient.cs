@@ -9,7 +9,7 @@ namespace Ha.Redis.Workload;
 /// <param name="histories">Maps replication IDs to timeline numbers.</param>
 /// <param name="began">The timestamp at which the test started.</param>
 internal sealed class RedisClient(
-    WorkloadPlan plan, RedisDoor door, RedisHistories histories, TimeProvider time, long began) : IDisposable
+    WorkloadPlan plan, RedisConnector connector, RedisTimelines histories, TimeProvider time, long began) : IDisposable
 {
     // A hash field that is not a row. It is incremented on every attempt, so that WAIT has a write to wait for even if
     // the row already exists.
@@ -25,23 +25,23 @@ internal sealed class RedisClient(
     public async Task<List<WorkloadAttempt>> Write(int writer, CancellationToken cancel)
     {
         var attempts = new List<WorkloadAttempt>();
-        var patience = ((int)plan.AttemptTimeout.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
+        var waitMs = ((int)plan.AttemptTimeout.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
         for (var number = 1; !cancel.IsCancellationRequested;)
         {
             var beganAt = Now;
-            var (isSent, replies, error) = await Ask(
+            var (isSent, replies, error) = await Query(
                 cancel,
                 ["multi"],
-                ["hsetnx", door.KeyOf(writer), TextOf(number), TextOf(attempts.Count)],
-                ["hincrby", door.KeyOf(writer), Attempts, "1"],
+                ["hsetnx", connector.KeyOf(writer), TextOf(number), TextOf(attempts.Count)],
+                ["hincrby", connector.KeyOf(writer), Attempts, "1"],
                 ["info", "replication"],
                 ["exec"],
-                ["wait", "1", patience]);
-            var (outcome, timeline, isNew, why) = Judge(isSent, replies, error);
+                ["wait", "1", waitMs]);
+            var (outcome, timeline, isNew, why) = Classify(isSent, replies, error);
             attempts.Add(new WorkloadAttempt(writer, number, beganAt, Now, outcome, timeline, isNew, why));
             var isDone = outcome == AttemptOutcome.Acknowledged;
             number += isDone ? 1 : 0;
-            await Rest(isDone ? plan.Pause : plan.ReconnectDelay, cancel);
+            await Pause(isDone ? plan.Pause : plan.ReconnectDelay, cancel);
         }
 
         return attempts;
@@ -53,12 +53,12 @@ internal sealed class RedisClient(
         var reads = new List<WorkloadRead>();
         string[][] commands =
         [
-            ["multi"], ["info", "replication"], .. Enumerable.Range(1, plan.Writers).Select(writer => (string[])["hlen", door.KeyOf(writer)]), ["exec"],
+            ["multi"], ["info", "replication"], .. Enumerable.Range(1, plan.Writers).Select(writer => (string[])["hlen", connector.KeyOf(writer)]), ["exec"],
         ];
         while (!cancel.IsCancellationRequested)
         {
             var beganAt = Now;
-            var (_, replies, _) = await Ask(cancel, commands);
+            var (_, replies, _) = await Query(cancel, commands);
             if (replies is [.., RespReply.Items { Values: [RespReply.Text info, ..] } all])
             {
                 if (histories.Of(info.Value) is var timeline and > 0)
@@ -69,32 +69,32 @@ internal sealed class RedisClient(
                 }
                 else
                 {
-                    Drop();
+                    CloseSession();
                 }
             }
 
-            await Rest(TimeSpan.FromMilliseconds(10), cancel);
+            await Pause(TimeSpan.FromMilliseconds(10), cancel);
         }
 
         return reads;
     }
 
     /// <inheritdoc/>
-    public void Dispose() => Drop();
+    public void Dispose() => CloseSession();
 
     private TimeSpan Now => time.GetElapsedTime(began);
 
     private static string TextOf(int number) => number.ToString(CultureInfo.InvariantCulture);
 
-    private (AttemptOutcome Outcome, int Timeline, bool IsNew, string Error) Judge(
+    private (AttemptOutcome Outcome, int Timeline, bool IsNew, string Error) Classify(
         bool isSent, RespReply[] replies, string error)
     {
         if (replies is not [.., RespReply.Items { Values: [RespReply.Number made, _, RespReply.Text info] },
             var waited])
         {
             // The transaction returned no result: either the server rejected it, or its outcome is unknown.
-            var refusal = replies.OfType<RespReply.Refusal>().FirstOrDefault();
-            Drop();
+            var refusal = replies.OfType<RespReply.Error>().FirstOrDefault();
+            CloseSession();
             var isOpen = isSent && refusal is null;
             return (isOpen ? AttemptOutcome.Unknown : AttemptOutcome.Failed, 0, false, refusal?.Reason ?? error);
         }
@@ -104,11 +104,11 @@ internal sealed class RedisClient(
             return (AttemptOutcome.Acknowledged, histories.Of(info.Value), made.Value > 0, "");
         }
 
-        Drop();
-        return (AttemptOutcome.Unknown, 0, false, waited is RespReply.Refusal told ? told.Reason : "no replica had it in time");
+        CloseSession();
+        return (AttemptOutcome.Unknown, 0, false, waited is RespReply.Error told ? told.Reason : "no replica had it in time");
     }
 
-    private async Task<(bool IsSent, RespReply[] Replies, string Error)> Ask(
+    private async Task<(bool IsSent, RespReply[] Replies, string Error)> Query(
         CancellationToken cancel, params IReadOnlyList<string[]> commands)
     {
         var isSent = false;
@@ -116,28 +116,28 @@ internal sealed class RedisClient(
         {
             if (_session is null)
             {
-                using var patience = new CancellationTokenSource(plan.ConnectTimeout, time);
-                using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancel);
-                _session = await door.Open(either.Token);
+                using var deadline = new CancellationTokenSource(plan.ConnectTimeout, time);
+                using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancel);
+                _session = await connector.Open(either.Token);
             }
 
             isSent = true;
-            return (true, await _session.AskAll(plan.AttemptTimeout + s_margin, CancellationToken.None, commands), "");
+            return (true, await _session.SendAll(plan.AttemptTimeout + s_margin, CancellationToken.None, commands), "");
         }
-        catch (Exception e) when (RedisScene.IsExpected(e) || e is OperationCanceledException)
+        catch (Exception e) when (RedisServer.IsExpected(e) || e is OperationCanceledException)
         {
-            Drop();
+            CloseSession();
             return (isSent, [], e is TimeoutException ? "no answer in time" : isSent ? "the connection broke" : "no connection");
         }
     }
 
-    private void Drop()
+    private void CloseSession()
     {
         _session?.Dispose();
         _session = null;
     }
 
-    private async Task Rest(TimeSpan pause, CancellationToken cancel)
+    private async Task Pause(TimeSpan pause, CancellationToken cancel)
     {
         if (pause > TimeSpan.Zero && !cancel.IsCancellationRequested)
         {

@@ -9,7 +9,7 @@ namespace Ha.Redis.Workload;
 /// that a replica has it.</summary>
 public static class RedisWorkload
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
 
     /// <inheritdoc cref="WorkloadRunner"/>
     /// <exception cref="IOException">No server was reachable at the start, or none accepted writes within the settle
@@ -17,13 +17,13 @@ public static class RedisWorkload
     public static async Task<WorkloadHistory> Run(
         WorkloadPlan plan, Func<CancellationToken, Task> during, TimeProvider time, CancellationToken cancel)
     {
-        var (door, histories) = (new RedisDoor(plan, time), new RedisHistories());
-        await Tried(door, plan, Empty, TimeSpan.Zero, time);
+        var (connector, histories) = (new RedisConnector(plan, time), new RedisTimelines());
+        await WithRetry(connector, plan, DeleteKeys, TimeSpan.Zero, time);
         using var limit = new CancellationTokenSource(plan.Length, time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancel);
         var began = time.GetTimestamp();
         var clients = Enumerable.Range(0, plan.Writers + plan.Readers)
-            .Select(_ => new RedisClient(plan, door, histories, time, began)).ToList();
+            .Select(_ => new RedisClient(plan, connector, histories, time, began)).ToList();
         var writing = clients.Take(plan.Writers).Select((client, index) => client.Write(index + 1, end.Token)).ToList();
         var reading = clients.Skip(plan.Writers).Select(client => client.Read(end.Token)).ToList();
         await during(end.Token);
@@ -31,7 +31,7 @@ public static class RedisWorkload
         var reads = (await Task.WhenAll(reading)).SelectMany(each => each).ToValueList();
         var length = time.GetElapsedTime(began);
         clients.ForEach(client => client.Dispose());
-        var rows = await Tried(door, plan, Rows, plan.SettleTimeout, time);
+        var rows = await WithRetry(connector, plan, Rows, plan.SettleTimeout, time);
         return new WorkloadHistory(
             attempts.SelectMany(each => each).ToValueList(), reads,
             rows.Select(row => new WorkloadRow(
@@ -42,17 +42,17 @@ public static class RedisWorkload
 
     /// <summary>Deletes the test's keys.</summary>
     public static Task Clean(WorkloadPlan plan, TimeProvider time) =>
-        Tried(new RedisDoor(plan, time), plan, Empty, TimeSpan.Zero, time);
+        WithRetry(new RedisConnector(plan, time), plan, DeleteKeys, TimeSpan.Zero, time);
 
-    private static async Task<bool> Empty(RedisSession session, RedisDoor door, WorkloadPlan plan) =>
-        Checked(await session.Ask(s_patience, CancellationToken.None, ["del", .. Enumerable.Range(0, plan.Writers + 1).Select(door.KeyOf)])) is RespReply.Number;
+    private static async Task<bool> DeleteKeys(RedisSession session, RedisConnector connector, WorkloadPlan plan) =>
+        Checked(await session.Send(s_timeout, CancellationToken.None, ["del", .. Enumerable.Range(0, plan.Writers + 1).Select(connector.KeyOf)])) is RespReply.Number;
 
     // Confirms one write with WAIT first, so that the final rows are read from a working primary that has a replica.
     private static async Task<List<(int Writer, int Number, int Attempt)>> Rows(
-        RedisSession session, RedisDoor door, WorkloadPlan plan)
+        RedisSession session, RedisConnector connector, WorkloadPlan plan)
     {
-        var settled = await session.AskAll(
-            s_patience, CancellationToken.None, ["set", door.KeyOf(0), "settled"], ["wait", "1", "2000"]);
+        var settled = await session.SendAll(
+            s_timeout, CancellationToken.None, ["set", connector.KeyOf(0), "settled"], ["wait", "1", "2000"]);
         if (Array.ConvertAll(settled, Checked)[1] is not RespReply.Number { Value: > 0 })
         {
             throw new IOException("no replica has what is written");
@@ -61,7 +61,7 @@ public static class RedisWorkload
         var rows = new List<(int, int, int)>();
         for (var writer = 1; writer <= plan.Writers; writer++)
         {
-            if (Checked(await session.Ask(s_patience, CancellationToken.None, "hgetall", door.KeyOf(writer)))
+            if (Checked(await session.Send(s_timeout, CancellationToken.None, "hgetall", connector.KeyOf(writer)))
                 is RespReply.Items items)
             {
                 var numbers = items.Values.OfType<RespReply.Text>()
@@ -74,12 +74,13 @@ public static class RedisWorkload
     }
 
     private static RespReply Checked(RespReply reply) =>
-        reply is RespReply.Refusal refusal ? throw new IOException(SafeText.Of(refusal.Reason)) : reply;
+        reply is RespReply.Error refusal ? throw new IOException(SafeText.Of(refusal.Reason)) : reply;
 
     // Retries until the limit, with a timeout on each attempt, because a server can fail or hang in the middle of a
     // request.
-    private static async Task<T> Tried<T>(
-        RedisDoor door, WorkloadPlan plan, Func<RedisSession, RedisDoor, WorkloadPlan, Task<T>> act, TimeSpan limit,
+    private static async Task<T> WithRetry<T>(
+        RedisConnector connector, WorkloadPlan plan, Func<RedisSession, RedisConnector, WorkloadPlan, Task<T>> act,
+        TimeSpan limit,
         TimeProvider time)
     {
         var began = time.GetTimestamp();
@@ -87,11 +88,11 @@ public static class RedisWorkload
         {
             try
             {
-                using var patience = new CancellationTokenSource(s_patience, time);
-                using var session = await door.Open(patience.Token);
-                return await act(session, door, plan);
+                using var deadline = new CancellationTokenSource(s_timeout, time);
+                using var session = await connector.Open(deadline.Token);
+                return await act(session, connector, plan);
             }
-            catch (Exception e) when (RedisScene.IsExpected(e) || e is OperationCanceledException)
+            catch (Exception e) when (RedisServer.IsExpected(e) || e is OperationCanceledException)
             {
                 if (time.GetElapsedTime(began) >= limit)
                 {

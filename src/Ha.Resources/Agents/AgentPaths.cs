@@ -29,11 +29,11 @@ internal static partial class AgentPaths
             path = System.IO.Path.Combine(path, name);
         }
 
-        return TimedLook.Try(path, () => Look(path), out var seen, threads: KeptThreads.OfAgents)
-            ? seen : ("", $"{path} {TimedLook.NoAnswer}", 1);
+        return StatWithTimeout.Try(path, () => CheckFile(path), out var seen, threads: BlockingThreadPool.OfAgents)
+            ? seen : ("", $"{path} {StatWithTimeout.NoAnswer}", 1);
     }
 
-    private static (string Path, string Error, int ExitCode) Look(string path)
+    private static (string Path, string Error, int ExitCode) CheckFile(string path)
     {
         if (Directory.Exists(path))
         {

@@ -35,12 +35,12 @@ public sealed class HostAgents(
         var (error, parameters) = await secrets.Resolve(request.Parameters, request.Timeout, cancel);
         var found = request.Parameters.Where(pair => SecretChecks.IsReference(pair.Value))
             .Select(pair => parameters[pair.Key]).ToValueList();
-        var mayHaveRun = started.Begins(request);
+        var mayHaveRun = started.BeforeOperation(request);
         var result = error.Length > 0 && request.Action != OperationName.Stop
             ? AgentResult.NotRun(5, error) with { Status = OperationStatus.NoSecrets }
             : await RunWith(request with { Parameters = parameters, Secrets = found }, cancel);
-        Addresses?.Ends(request with { Parameters = parameters }, result);
-        return started.Ends(request, result, mayHaveRun);
+        Addresses?.AfterOperation(request with { Parameters = parameters }, result);
+        return started.AfterOperation(request, result, mayHaveRun);
     }
 
     private Task<AgentResult> RunWith(AgentRequest request, CancellationToken cancel) => request.Agent.Class switch

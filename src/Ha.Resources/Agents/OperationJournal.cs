@@ -12,7 +12,7 @@ namespace Ha.Resources.Agents;
 /// a start that is still in progress.</remarks>
 /// <param name="folder">The journal directory, which is created on first use.</param>
 /// <param name="groups">The resources' cgroups; null if cgroups are not used.</param>
-public sealed class OperationJournal(string folder, ResourceGroups? groups = null)
+public sealed class OperationJournal(string folder, ResourceCgroups? groups = null)
 {
     private const int PollSliceMs = 500;
 
@@ -31,10 +31,10 @@ public sealed class OperationJournal(string folder, ResourceGroups? groups = nul
             var path = Path.Combine(folder, $"{pid}");
             var text = string.Create(
                 CultureInfo.InvariantCulture, $"{StartOf(pid)} {Now + (long)timeout.TotalMilliseconds} {resource}");
-            if (!KernelFile.TryMake(path, text))
+            if (!KernelFile.TryCreate(path, text))
             {
                 Directory.CreateDirectory(folder);
-                _ = KernelFile.TryMake(path, text);
+                _ = KernelFile.TryCreate(path, text);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -58,7 +58,7 @@ public sealed class OperationJournal(string folder, ResourceGroups? groups = nul
 
     /// <summary>Waits until all operations that a previous daemon process started on this resource have
     /// ended.</summary>
-    public Task Settle(string resource, CancellationToken cancel)
+    public Task WaitForLeftovers(string resource, CancellationToken cancel)
     {
         List<Leftover>? mine;
         lock (_gate)
@@ -140,7 +140,7 @@ public sealed class OperationJournal(string folder, ResourceGroups? groups = nul
         {
             var entry = stackalloc NativeProcess.PollEntry[1];
             while (descriptor >= 0 && StartOf(leftover.Pid) == leftover.Start && !cancel.IsCancellationRequested
-                && Now < leftover.UntilAt + (long)ControlGroup.KillLimit.TotalMilliseconds)
+                && Now < leftover.UntilAt + (long)Cgroup.KillLimit.TotalMilliseconds)
             {
                 if (Now >= leftover.UntilAt)
                 {
@@ -171,7 +171,7 @@ public sealed class OperationJournal(string folder, ResourceGroups? groups = nul
 
     // Returns a process's start time in ticks since boot (field 22 of /proc/PID/stat), which guards against PID reuse.
     // Returns 0 if the process is gone or is a zombie.
-    internal static long StartOf(int pid) => GroupProcess.Find(pid)?.StartedAt ?? 0;
+    internal static long StartOf(int pid) => ProcessStat.Find(pid)?.StartedAt ?? 0;
 
     private sealed record Leftover(int Pid, long Start, long UntilAt, string Resource);
 }

@@ -21,7 +21,7 @@ internal static class SafeText
                 break;
             }
 
-            if (PlainText.IsHidden(letter))
+            if (PlainText.IsUnsafe(letter))
             {
                 safe.Append(letter is '\t' ? " " : letter > 0xff ? $"\\u{(int)letter:x4}" : $"\\x{(int)letter:x2}");
             }

@@ -7,62 +7,63 @@ namespace Ha.Resources.Agents;
 /// <para>If an agent cannot be executed (it, its interpreter or its secret is missing, or it is not executable), this
 /// record determines the resource's state instead. A resource that was never started here is stopped and needs no stop
 /// action. One that was started may still be running.</para>
-/// <para>Code that runs agents must call <see cref="Begins"/> before each operation and <see cref="Ends"/> after
-/// it.</para>
+/// <para>Code that runs agents must call <see cref="BeforeOperation"/> before each operation and
+/// <see cref="AfterOperation"/> after it.</para>
 /// </remarks>
 public class StartRecord
 {
     private readonly Lock _gate = new();
-    private readonly HashSet<string> _others = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _exceptions = new(StringComparer.Ordinal);
 
     /// <summary>True if unlisted resources are assumed to be possibly running, because a previous daemon process may
     /// have started resources without recording them.</summary>
-    protected bool IsOpen { get; init; }
+    protected bool MayRunByDefault { get; init; }
 
-    /// <summary>The resources that are known to differ from the default given by <see cref="IsOpen"/>.</summary>
-    protected IReadOnlyCollection<string> Named => _others;
+    /// <summary>The resources that are known to differ from the default given by
+    /// <see cref="MayRunByDefault"/>.</summary>
+    protected IReadOnlyCollection<string> Exceptions => _exceptions;
 
     /// <summary>True unless the resource or clone instance is known not to be running on this host.</summary>
     public bool MayRun(string resource)
     {
         lock (_gate)
         {
-            return _others.Contains(resource) != IsOpen;
+            return _exceptions.Contains(resource) != MayRunByDefault;
         }
     }
 
     /// <summary>Records that an operation is about to begin. A resource counts as possibly running from the moment its
     /// start begins.</summary>
-    /// <returns>Whether the resource may have been running before. Pass this to <see cref="Ends"/>.</returns>
-    public bool Begins(AgentRequest request)
+    /// <returns>Whether the resource may have been running before. Pass this to <see cref="AfterOperation"/>.</returns>
+    public bool BeforeOperation(AgentRequest request)
     {
         var mayRun = MayRun(request.ResourceId);
         if (request.Action is OperationName.Start or OperationName.MigrateFrom)
         {
-            Note(request.ResourceId, mayRun: true);
+            SetMayRun(request.ResourceId, mayRun: true);
         }
 
         return mayRun;
     }
 
     /// <summary>Records the result of an operation.</summary>
-    /// <param name="mayHaveRun">The value that <see cref="Begins"/> returned.</param>
+    /// <param name="mayHaveRun">The value that <see cref="BeforeOperation"/> returned.</param>
     /// <returns>The result to report, which is adjusted if the agent could not be executed.</returns>
-    public AgentResult Ends(AgentRequest request, AgentResult result, bool mayHaveRun)
+    public AgentResult AfterOperation(AgentRequest request, AgentResult result, bool mayHaveRun)
     {
         if (!result.WasRun)
         {
-            Note(request.ResourceId, mayHaveRun);
+            SetMayRun(request.ResourceId, mayHaveRun);
             return WithoutAgent(request, result, mayHaveRun);
         }
 
         switch (request.Action, result.Status, result.ExitCode)
         {
             case ("stop", OperationStatus.Done, 0) or ("monitor", OperationStatus.Done, 7):
-                Note(request.ResourceId, mayRun: false);
+                SetMayRun(request.ResourceId, mayRun: false);
                 break;
             case ("monitor", OperationStatus.Done, 0 or 8 or 9 or 190 or 191):
-                Note(request.ResourceId, mayRun: true);
+                SetMayRun(request.ResourceId, mayRun: true);
                 break;
         }
 
@@ -70,7 +71,7 @@ public class StartRecord
     }
 
     /// <summary>Loads a previously saved list of resources.</summary>
-    protected void Restore(IEnumerable<string> named) => _others.UnionWith(named);
+    protected void Restore(IEnumerable<string> named) => _exceptions.UnionWith(named);
 
     /// <summary>Persists the record for the next daemon process. The record does not change during this call.</summary>
     protected virtual void Save()
@@ -93,11 +94,11 @@ public class StartRecord
             _ => result,
         };
 
-    private void Note(string resource, bool mayRun)
+    private void SetMayRun(string resource, bool mayRun)
     {
         lock (_gate)
         {
-            if (mayRun != IsOpen ? _others.Add(resource) : _others.Remove(resource))
+            if (mayRun != MayRunByDefault ? _exceptions.Add(resource) : _exceptions.Remove(resource))
             {
                 Save();
             }

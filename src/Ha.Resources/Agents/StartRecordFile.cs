@@ -8,8 +8,8 @@ namespace Ha.Resources.Agents;
 public sealed class StartRecordFile : StartRecord
 {
     private const string FileName = "started";
-    private const string OpenWord = "all-but";
-    private const string ClosedWord = "only";
+    private const string AllButKeyword = "all-but";
+    private const string OnlyKeyword = "only";
 
     // A single write within one page is atomic, even if the daemon is killed.
     private const int PageBytes = 4096;
@@ -22,7 +22,7 @@ public sealed class StartRecordFile : StartRecord
 
     private StartRecordFile(string path, string boot, bool isOpen, IEnumerable<string> named)
     {
-        (_path, _boot, IsOpen) = (path, boot, isOpen);
+        (_path, _boot, MayRunByDefault) = (path, boot, isOpen);
         Restore(named);
         Save();
     }
@@ -39,15 +39,16 @@ public sealed class StartRecordFile : StartRecord
     {
         var boot = HostBoot.Read(now);
         var path = Path.Combine(folder, FileName);
-        return Read(path) is [var of, OpenWord or ClosedWord, ..] lines && of == boot.Name && boot.Name.Length > 0
-            ? new StartRecordFile(path, boot.Name, lines[1] == OpenWord, lines[2..].Select(Uri.UnescapeDataString))
+        return Read(path) is [var of, AllButKeyword or OnlyKeyword, ..] lines && of == boot.Name && boot.Name.Length > 0
+            ? new StartRecordFile(path, boot.Name, lines[1] == AllButKeyword, lines[2..].Select(Uri.UnescapeDataString))
             : new StartRecordFile(path, boot.Name, boot.Name.Length == 0 || IsWrittenSince(folder, boot.At), []);
     }
 
     /// <inheritdoc/>
     protected override void Save()
     {
-        var text = string.Join('\n', [_boot, IsOpen ? OpenWord : ClosedWord, .. Named.Select(Uri.EscapeDataString)]);
+        var text = string.Join(
+            '\n', [_boot, MayRunByDefault ? AllButKeyword : OnlyKeyword, .. Exceptions.Select(Uri.EscapeDataString)]);
 
         // Overwrite in place if possible. Every start and stop waits for this write, and ext4 flushes a file to disk
         // when it is renamed over another.
@@ -59,7 +60,7 @@ public sealed class StartRecordFile : StartRecord
 
         try
         {
-            if (!KernelFile.TryMake($"{_path}.new", text))
+            if (!KernelFile.TryCreate($"{_path}.new", text))
             {
                 Directory.CreateDirectory(Path.GetDirectoryName(_path)!);
                 File.WriteAllText($"{_path}.new", text);

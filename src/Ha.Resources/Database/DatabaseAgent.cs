@@ -25,7 +25,7 @@ internal interface IDatabaseInstance : IDisposable
 
     /// <summary>Returns an error message if the required software is missing or unusable on this host, otherwise
     /// empty.</summary>
-    Task<string> Missing(CancellationToken cancel);
+    Task<string> CheckInstalled(CancellationToken cancel);
 }
 
 /// <summary>The base class of agents for single-primary databases. It keeps one instance per resource and dispatches
@@ -49,7 +49,7 @@ internal abstract class DatabaseAgent<TSettings, TInstance>(
     public async Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
     {
         var began = time.GetTimestamp();
-        var (code, reason) = await Act(request, cancel);
+        var (code, reason) = await Dispatch(request, cancel);
         return new AgentResult(
             code == OcfExit.NotInstalled ? OperationStatus.NotInstalled : OperationStatus.Done, code,
             SafeText.Of(reason), time.GetElapsedTime(began));
@@ -80,21 +80,21 @@ internal abstract class DatabaseAgent<TSettings, TInstance>(
 
     /// <summary>Applies new settings to an existing instance.</summary>
     /// <returns>False if they name a different data directory, which requires a new instance.</returns>
-    protected abstract bool TryTake(TInstance instance, TSettings settings);
+    protected abstract bool TryUpdateSettings(TInstance instance, TSettings settings);
 
     /// <summary>Creates the instance for a resource.</summary>
     /// <param name="own">The resource's node attributes and sync record.</param>
-    /// <param name="tell">Writes a message to the daemon's log.</param>
+    /// <param name="writeLog">Writes a message to the daemon's log.</param>
     /// <param name="ended">Called when the server process exits.</param>
-    protected abstract TInstance Make(
-        TSettings settings, ServerAccount account, InstanceFacts own, TimeProvider clock, Action<string> tell,
+    protected abstract TInstance CreateInstance(
+        TSettings settings, ServerAccount account, InstanceFacts own, TimeProvider clock, Action<string> writeLog,
         Action ended);
 
     /// <summary>True if the exception is an expected failure of the server or its connection rather than a
     /// bug.</summary>
     protected abstract bool IsExpected(Exception failure);
 
-    private async Task<(int Code, string Reason)> Act(AgentRequest request, CancellationToken cancel)
+    private async Task<(int Code, string Reason)> Dispatch(AgentRequest request, CancellationToken cancel)
     {
         if (request.Action is OperationName.Notify)
         {
@@ -122,7 +122,7 @@ internal abstract class DatabaseAgent<TSettings, TInstance>(
                 OperationName.Promote => await instance.Promote(request.Timeout, cancel),
                 OperationName.Demote => await instance.Demote(request.Timeout),
                 OperationName.Monitor => await instance.Monitor(cancel),
-                "validate-all" => await instance.Missing(cancel) is { Length: > 0 } absent
+                "validate-all" => await instance.CheckInstalled(cancel) is { Length: > 0 } absent
                     ? (OcfExit.NotInstalled, absent) : (OcfExit.Ok, ""),
                 _ => (OcfExit.Unimplemented, $"ha:{type} has no action {SafeText.Of(request.Action)}"),
             };
@@ -149,14 +149,14 @@ internal abstract class DatabaseAgent<TSettings, TInstance>(
                 return false;
             }
 
-            if (known is not null && AccountOf(known) == account && TryTake(known, settings))
+            if (known is not null && AccountOf(known) == account && TryUpdateSettings(known, settings))
             {
                 instance = known;
                 return true;
             }
 
             known?.Dispose();
-            _instances[id] = instance = Make(
+            _instances[id] = instance = CreateInstance(
                 settings, account, new InstanceFacts(facts, id, type), time, text => log($"{id}: {text}"),
                 () => ServerEnded?.Invoke(id));
             return true;

@@ -11,7 +11,7 @@ internal static class DiskSpace
     {
         try
         {
-            var free = account.Files(() => new DriveInfo(path).AvailableFreeSpace);
+            var free = account.Impersonate(() => new DriveInfo(path).AvailableFreeSpace);
 
             // Report only two coarse levels, so that the message does not change continuously as the disk fills.
             return free >= leastBytes ? "" : string.Create(

@@ -5,21 +5,21 @@ namespace Ha.Resources.Database;
 /// <summary>The result of statx(2) for a file. Two paths with the same device and inode number are the same
 /// file.</summary>
 /// <param name="Device">The device that contains the file.</param>
-/// <param name="Number">The inode number.</param>
+/// <param name="Inode">The inode number.</param>
 /// <param name="Owner">The owner's user ID.</param>
 /// <param name="Mode">The file type and permission bits.</param>
-internal sealed record FileStatus(ulong Device, ulong Number, uint Owner, int Mode)
+internal sealed record FileStatus(ulong Device, ulong Inode, uint Owner, int Mode)
 {
-    private const int CurrentFolder = -100;
+    private const int AtFdCwd = -100;
     private const int DoNotFollow = 0x100;
     private const uint BasicMask = 0x7ff;
     private const int KindMask = 0xf000;
     private const int Link = 0xa000;
     private const int WritableByOthers = 0x12;
-    private const int MostLinks = 16;
+    private const int MaxLinks = 16;
 
     /// <summary>True if both refer to the same file.</summary>
-    public bool IsSameAs(FileStatus other) => Device == other.Device && Number == other.Number;
+    public bool IsSameAs(FileStatus other) => Device == other.Device && Inode == other.Inode;
 
     /// <summary>Returns the status of a path, or null if it does not exist or is inaccessible.</summary>
     public static FileStatus? Of(string path, bool follow = true)
@@ -28,7 +28,7 @@ internal sealed record FileStatus(ulong Device, ulong Number, uint Owner, int Mo
         {
             // struct statx is 256 bytes and has the same layout on every architecture.
             var answer = stackalloc uint[64];
-            return Libc.statx(CurrentFolder, path, follow ? 0 : DoNotFollow, BasicMask, answer) != 0 ? null
+            return Libc.statx(AtFdCwd, path, follow ? 0 : DoNotFollow, BasicMask, answer) != 0 ? null
                 : new FileStatus(
                     ((ulong)answer[34] << 32) | answer[35], *(ulong*)(answer + 8), answer[5],
                     (int)(answer[7] & 0xffff));
@@ -37,13 +37,13 @@ internal sealed record FileStatus(ulong Device, ulong Number, uint Owner, int Mo
 
     /// <summary>True if only root can change what this path resolves to: every directory along it is owned by root and
     /// is not writable by group or others.</summary>
-    public static bool IsRootsAlone(string path) => IsRootsAlone(path, MostLinks);
+    public static bool IsRootControlled(string path) => IsRootControlled(path, MaxLinks);
 
-    private static bool IsRootsAlone(string path, int links)
+    private static bool IsRootControlled(string path, int links)
     {
         var names = path.Split('/', StringSplitOptions.RemoveEmptyEntries);
         var at = "/";
-        for (var index = 0; index < names.Length && IsRoots(at); index++)
+        for (var index = 0; index < names.Length && IsRootOnly(at); index++)
         {
             var next = Path.Combine(at, names[index]);
             switch (Of(next, follow: false))
@@ -53,15 +53,15 @@ internal sealed record FileStatus(ulong Device, ulong Number, uint Owner, int Mo
                     return true;
                 case { Owner: 0, Mode: var mode } when (mode & KindMask) == Link:
                     return links > 0 && File.ResolveLinkTarget(next, returnFinalTarget: false) is { } target
-                        && IsRootsAlone(Path.Combine([target.FullName, .. names[(index + 1)..]]), links - 1);
+                        && IsRootControlled(Path.Combine([target.FullName, .. names[(index + 1)..]]), links - 1);
             }
 
             at = next;
         }
 
-        return IsRoots(at);
+        return IsRootOnly(at);
     }
 
-    private static bool IsRoots(string folder) =>
+    private static bool IsRootOnly(string folder) =>
         Of(folder, follow: false) is { Owner: 0, Mode: var mode } && (mode & WritableByOthers) == 0;
 }

@@ -16,8 +16,8 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
     private readonly string _note = $"{type}-note-{resource}";
     private readonly string _record = $"{type}-record-{resource}";
     private readonly string _score = $"master-{resource}";
-    private volatile Read? _read;
-    private readonly Dictionary<string, string?> _told = new(StringComparer.Ordinal);
+    private volatile CachedRecord? _read;
+    private readonly Dictionary<string, string?> _published = new(StringComparer.Ordinal);
 
     public IClusterFacts Cluster => facts;
 
@@ -30,53 +30,53 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
             var text = facts.Option(_record);
             if (_read is not { } read || read.Text != text)
             {
-                _read = read = new Read(text, SyncRecord.TryParse(text, out var record) ? record : null);
+                _read = read = new CachedRecord(text, SyncRecord.TryParse(text, out var record) ? record : null);
             }
 
             return read.Record;
         }
     }
 
-    private sealed record Read(string? Text, SyncRecord? Record);
+    private sealed record CachedRecord(string? Text, SyncRecord? Record);
 
     /// <summary>Commits a new sync record by compare-and-swap: it fails unless the current record still equals
     /// <paramref name="seen"/>.</summary>
-    public Task<string> Write(SyncRecord? seen, SyncRecord next, CancellationToken cancel) =>
+    public Task<string> CommitRecord(SyncRecord? seen, SyncRecord next, CancellationToken cancel) =>
         facts.SetOption(_record, seen?.Text ?? "", next.Text, cancel);
 
     /// <summary>The IDs of the promotion polls that other nodes currently have open.</summary>
     /// <remarks>A poll that was started to replace an earlier primary is obsolete and is left out.</remarks>
-    public IEnumerable<string> Questions => Others.Select(node => facts.Attribute(node, _question))
+    public IEnumerable<string> OpenPolls => Others.Select(node => facts.Attribute(node, _question))
         .OfType<string>().Where(text => text.Split('|') is [.., var primary] && primary == (Record?.Primary ?? "-"));
 
     /// <summary>Builds the ID of a promotion poll from the candidate's name, a timestamp, a counter and the primary to
     /// be replaced.</summary>
-    public static string QuestionOf(string self, long at, long number, string? primary) =>
+    public static string PollIdOf(string self, long at, long number, string? primary) =>
         string.Create(CultureInfo.InvariantCulture, $"{self}|{at}|{number}|{primary ?? "-"}");
 
     /// <summary>Returns the node that started a promotion poll.</summary>
-    public static string AskerOf(string question) => question.Split('|')[0];
+    public static string CandidateOf(string pollId) => pollId.Split('|')[0];
 
     /// <summary>Starts a promotion poll, which asks all nodes for their replication position. Null withdraws the
     /// poll.</summary>
-    public Task<string> Ask(string? question, CancellationToken cancel) => Tell(_question, question, cancel);
+    public Task<string> SetPoll(string? pollId, CancellationToken cancel) => SetIfChanged(_question, pollId, cancel);
 
     /// <summary>Publishes this node's replication position, either in answer to a promotion poll or
     /// unsolicited.</summary>
-    public Task<string> Answer(string question, DataReport own, CancellationToken cancel) => Tell(
+    public Task<string> PublishPosition(string pollId, DataReport own, CancellationToken cancel) => SetIfChanged(
         _position,
-        string.Create(CultureInfo.InvariantCulture, $"{question} {own.SystemId} {own.Position} {(own.IsAtRest ? "rest" : "primary")}"),
+        string.Create(CultureInfo.InvariantCulture, $"{pollId} {own.SystemId} {own.Position} {(own.IsAtRest ? "rest" : "primary")}"),
         cancel);
 
     /// <summary>Publishes this node's final position after it stopped being the primary of the given sync record. No
     /// poll is needed, because only a promotion can advance the position again, and that commits a new record
     /// first.</summary>
-    public Task<string> AnswerAtEnd(SyncRecord record, DataReport own, CancellationToken cancel) =>
-        Answer(EndOf(record), own, cancel);
+    public Task<string> PublishFinalPosition(SyncRecord record, DataReport own, CancellationToken cancel) =>
+        PublishPosition(EndOf(record), own, cancel);
 
     /// <summary>Returns the answers to a promotion poll, plus the final position of the last primary if it published
     /// one.</summary>
-    public ValueList<DataReport> Answers(string question) => Reports(question)
+    public ValueList<DataReport> Answers(string pollId) => Reports(pollId)
         .Concat(Record is { } record ? Reports(EndOf(record)).Where(report => report.Node == record.Primary) : [])
         .ToValueList();
 
@@ -84,9 +84,9 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
 
     /// <summary>Returns the positions that other nodes published in answer to the given poll, or to any poll if it is
     /// null.</summary>
-    public ValueList<DataReport> Reports(string? question) => Others
+    public ValueList<DataReport> Reports(string? pollId) => Others
         .Select(node => (Node: node, Parts: (facts.Attribute(node, _position) ?? "").Split(' ')))
-        .Where(one => one.Parts is [var asked, _, _, _] && (question is null || asked == question))
+        .Where(one => one.Parts is [var asked, _, _, _] && (pollId is null || asked == pollId))
         .Select(one => ulong.TryParse(one.Parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out var id)
             && WalPosition.TryParse(one.Parts[2], out var position)
                 ? new DataReport(one.Node, id, position, one.Parts[3] == "rest") : null)
@@ -95,22 +95,22 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
 
     /// <summary>Publishes that this node's server is the primary, the position at which its timeline began, and whether
     /// former primaries can be rewound from it yet.</summary>
-    public Task<string> SayPrimary(ulong? fork, bool isReady, CancellationToken cancel) =>
-        Tell(_primary, $"{WalPosition.TextOf(fork ?? 0)} {(isReady ? "ready" : "new")}", cancel);
+    public Task<string> PublishPrimary(ulong? fork, bool isReady, CancellationToken cancel) =>
+        SetIfChanged(_primary, $"{WalPosition.TextOf(fork ?? 0)} {(isReady ? "ready" : "new")}", cancel);
 
     /// <summary>Removes the attribute that marks this node's server as the primary.</summary>
-    public Task<string> SayNoPrimary(CancellationToken cancel) => Tell(_primary, null, cancel);
+    public Task<string> ClearPrimary(CancellationToken cancel) => SetIfChanged(_primary, null, cancel);
 
-    /// <summary>Returns the values that a node published with <see cref="SayPrimary"/>, or null if the node is not a
-    /// primary.</summary>
+    /// <summary>Returns the values that a node published with <see cref="PublishPrimary"/>, or null if the node is not
+    /// a primary.</summary>
     public (ulong Fork, bool IsReady)? PrimaryAt(string node) =>
         facts.Attribute(node, _primary)?.Split(' ') is [var fork, var word] && WalPosition.TryParseLsn(fork,
             out var lsn)
             ? (lsn, word == "ready") : null;
 
     /// <summary>Sets this node's promotion score, or removes it if the score is null.</summary>
-    public Task<string> Score(int? score, CancellationToken cancel) =>
-        Tell(_score, score?.ToString(CultureInfo.InvariantCulture), cancel);
+    public Task<string> PublishScore(int? score, CancellationToken cancel) =>
+        SetIfChanged(_score, score?.ToString(CultureInfo.InvariantCulture), cancel);
 
     /// <summary>Returns a node's promotion score, or null if it has none.</summary>
     public int? ScoreOf(string node) => int.TryParse(
@@ -120,7 +120,7 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
     /// <summary>True if this node is the recorded primary and a standby could replace it immediately. Enough
     /// synchronous standbys must be members with a positive score that one of them has every acknowledged transaction,
     /// and that the others can acknowledge the new primary's commits.</summary>
-    public bool HasHeirs
+    public bool HasSuccessors
     {
         get
         {
@@ -135,35 +135,36 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
     }
 
     /// <summary>Publishes the duration of each failover phase, for the event log.</summary>
-    public Task<string> SayTakeover(string text, CancellationToken cancel) =>
-        Tell($"{type}-takeover-{resource}", SafeText.Of(text), cancel);
+    public Task<string> PublishTimings(string text, CancellationToken cancel) =>
+        SetIfChanged($"{type}-takeover-{resource}", SafeText.Of(text), cancel);
 
     /// <summary>Publishes a warning about this node's server for the administrator. Empty text removes it.</summary>
-    public Task<string> Note(string text, CancellationToken cancel) =>
-        Tell(_note, text.Length == 0 ? null : SafeText.Of(text), cancel);
+    public Task<string> PublishNote(string text, CancellationToken cancel) =>
+        SetIfChanged(_note, text.Length == 0 ? null : SafeText.Of(text), cancel);
 
     /// <summary>Sets an agent-specific attribute of this node, or removes it if the value is null.</summary>
-    public Task<string> Say(string word, string? value, CancellationToken cancel) =>
-        Tell($"{type}-{word}-{resource}", value, cancel);
+    public Task<string> Publish(string word, string? value, CancellationToken cancel) =>
+        SetIfChanged($"{type}-{word}-{resource}", value, cancel);
 
     /// <summary>Returns a node's agent-specific attribute, or null if it is not set.</summary>
-    public string? Said(string node, string word) => facts.Attribute(node, $"{type}-{word}-{resource}");
+    public string? Published(string node, string word) => facts.Attribute(node, $"{type}-{word}-{resource}");
 
     /// <summary>The name of the cluster option with which an administrator accepts possible data loss.</summary>
-    public string AcceptanceName => $"{type}-accept-loss";
+    public string AcceptLossOption => $"{type}-accept-loss";
 
     /// <summary>The serial of the sync record for which an administrator has accepted data loss; 0 for none.</summary>
     public long AcceptedLoss => long.TryParse(
-        facts.Option(AcceptanceName), NumberStyles.None, CultureInfo.InvariantCulture, out var serial)
+        facts.Option(AcceptLossOption), NumberStyles.None, CultureInfo.InvariantCulture, out var serial)
             ? serial : 0;
 
     private IEnumerable<string> Others => facts.Nodes.Where(node => node != facts.Self);
 
     // Skips the commit if the value is unchanged. An attribute that the cluster has cleared, as it does when a node
     // leaves, is published again.
-    private async Task<string> Tell(string name, string? value, CancellationToken cancel)
+    private async Task<string> SetIfChanged(string name, string? value, CancellationToken cancel)
     {
-        if (facts.Attribute(facts.Self, name) == value && (!_told.TryGetValue(name, out var told) || told == value))
+        if (facts.Attribute(facts.Self, name) == value
+            && (!_published.TryGetValue(name, out var told) || told == value))
         {
             return "";
         }
@@ -171,7 +172,7 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
         var error = await facts.SetAttribute(name, value, cancel);
         if (error.Length == 0)
         {
-            _told[name] = value;
+            _published[name] = value;
         }
 
         return error;

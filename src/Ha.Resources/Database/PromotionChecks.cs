@@ -24,7 +24,7 @@ public sealed record PromotionView(
     ulong? MaxLoss, long AcceptedSerial)
 {
     /// <summary>The name of the cluster option with which an administrator accepts possible data loss.</summary>
-    public string AcceptanceName { get; init; } = PromotionChecks.AcceptanceName;
+    public string AcceptLossOption { get; init; } = PromotionChecks.AcceptLossOption;
 }
 
 /// <summary>The decision on whether a node may be promoted.</summary>
@@ -52,7 +52,7 @@ public abstract record PromotionAnswer
 public static class PromotionChecks
 {
     /// <summary>The cluster option that accepts data loss for <c>ha:postgresql</c>.</summary>
-    public const string AcceptanceName = "postgresql-accept-loss";
+    public const string AcceptLossOption = "postgresql-accept-loss";
 
     /// <summary>Decides whether the candidate may be promoted.</summary>
     public static PromotionAnswer May(PromotionView view)
@@ -94,10 +94,10 @@ public static class PromotionChecks
         }
 
         var voters = reports.Where(report => record.Voters.Contains(report.Node)).ToList();
-        return record.Needed == 0 ? Unpromised(view, record, voters) : Promised(view, record, voters);
+        return record.Needed == 0 ? DecideAsynchronous(view, record, voters) : DecideSynchronous(view, record, voters);
     }
 
-    private static PromotionAnswer Promised(PromotionView view, SyncRecord record, List<DataReport> voters)
+    private static PromotionAnswer DecideSynchronous(PromotionView view, SyncRecord record, List<DataReport> voters)
     {
         var isCertain = voters.Count + record.Needed > record.Voters.Count;
         if (!isCertain && view.AcceptedSerial != record.Serial)
@@ -105,7 +105,7 @@ public static class PromotionChecks
             return new PromotionAnswer.No(
                 $"a transaction may be acknowledged that only {record.Primary} and one of "
                 + $"{Names(record.Voters.Except(voters.Select(report => report.Node), StringComparer.Ordinal))} has",
-                $"bring one of them back; or accept that loss: crm_attribute -n {view.AcceptanceName} -v {record.Serial}");
+                $"bring one of them back; or accept that loss: crm_attribute -n {view.AcceptLossOption} -v {record.Serial}");
         }
 
         return Best(voters) is { } best && best.Position > view.Own.Position
@@ -116,7 +116,7 @@ public static class PromotionChecks
                 + $"{voters.Count} that answered");
     }
 
-    private static PromotionAnswer Unpromised(PromotionView view, SyncRecord record, List<DataReport> voters)
+    private static PromotionAnswer DecideAsynchronous(PromotionView view, SyncRecord record, List<DataReport> voters)
     {
         if (Best(voters) is { } best && best.Position > view.Own.Position)
         {
@@ -145,15 +145,15 @@ public static class PromotionChecks
     // advanced one.
     private static PromotionAnswer First(PromotionView view)
     {
-        var strangers = view.Reports
+        var foreign = view.Reports
             .Where(report => report.SystemId != 0 && report.SystemId != view.Own.SystemId)
             .Select(report => report.Node).ToList();
-        if (view.Own.SystemId == 0 || strangers.Count > 0)
+        if (view.Own.SystemId == 0 || foreign.Count > 0)
         {
             return view.Own.SystemId == 0
                 ? new PromotionAnswer.No("it has no data", "clone it from another node, or run initdb")
                 : new PromotionAnswer.No(
-                    $"{Names(strangers)} has data of another database (system identifier)",
+                    $"{Names(foreign)} has data of another database (system identifier)",
                     "empty the data folders of the nodes that shall be cloned");
         }
 

@@ -14,7 +14,7 @@ namespace Ha.Resources.Database;
 internal sealed record ServerAccount(string Name, uint UserId, uint GroupId, string Home)
 {
     private const uint Unchanged = uint.MaxValue;
-    private const int MostGroups = 1024;
+    private const int MaxGroups = 1024;
 
     // The numbers of setresuid, setresgid and setgroups. The raw system calls affect only the calling thread, whereas
     // the libc wrappers change all threads.
@@ -43,7 +43,7 @@ internal sealed record ServerAccount(string Name, uint UserId, uint GroupId, str
     /// <summary>Runs file operations on the current thread with this account's privileges. The action must not wait for
     /// other work, and must not start a thread, because that thread would keep the account's privileges
     /// permanently.</summary>
-    public T Files<T>(Func<T> act)
+    public T Impersonate<T>(Func<T> act)
     {
         if (Libc.geteuid() != 0)
         {
@@ -65,7 +65,7 @@ internal sealed record ServerAccount(string Name, uint UserId, uint GroupId, str
     }
 
     /// <summary>Runs file operations without a result on the current thread with this account's privileges.</summary>
-    public void Files(Action act) => Files(() =>
+    public void Impersonate(Action act) => Impersonate(() =>
     {
         act();
         return true;
@@ -73,13 +73,13 @@ internal sealed record ServerAccount(string Name, uint UserId, uint GroupId, str
 
     /// <summary>Runs a slow action on a dedicated thread with this account's privileges. A Unix socket opened in the
     /// action passes the server's peer authentication.</summary>
-    public Task<T> As<T>(Func<T> act) => Task.Factory.StartNew(
-        () => Files(act), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    public Task<T> ImpersonateAsync<T>(Func<T> act) => Task.Factory.StartNew(
+        () => Impersonate(act), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     /// <summary>Runs a program as this account.</summary>
     /// <param name="arguments">The arguments, which every user on the host can read.</param>
     /// <param name="environment">The environment variables, which only this account and root can read.</param>
-    public Task<ChildEnd> Run(
+    public Task<ChildResult> Run(
         string path, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> environment, TimeSpan timeout,
         CancellationToken cancel)
     {
@@ -109,17 +109,17 @@ internal sealed record ServerAccount(string Name, uint UserId, uint GroupId, str
     /// <summary>Creates a directory owned by this account if it does not exist. If the account cannot create it, root
     /// does, but only under a path in which no other user can plant a symlink.</summary>
     /// <exception cref="IOException">The directory cannot be created.</exception>
-    public void MakeFolder(string path, UnixFileMode mode)
+    public void CreateDirectory(string path, UnixFileMode mode)
     {
         try
         {
-            Files(() => Directory.CreateDirectory(path, mode));
+            Impersonate(() => Directory.CreateDirectory(path, mode));
         }
         catch (UnauthorizedAccessException)
         {
             // Checked here rather than in an exception filter, because a filter would run while the thread still has
             // the account's privileges.
-            if (Libc.geteuid() != 0 || !FileStatus.IsRootsAlone(Path.GetDirectoryName(path)!))
+            if (Libc.geteuid() != 0 || !FileStatus.IsRootControlled(Path.GetDirectoryName(path)!))
             {
                 throw new IOException(
                     $"{path} does not exist, and {Name} may not make it: install -d -o {Name} -m 700 {path}");
@@ -157,8 +157,8 @@ internal sealed record ServerAccount(string Name, uint UserId, uint GroupId, str
     {
         unsafe
         {
-            var groups = stackalloc uint[MostGroups];
-            var count = Libc.getgroups(MostGroups, groups);
+            var groups = stackalloc uint[MaxGroups];
+            var count = Libc.getgroups(MaxGroups, groups);
             return new ReadOnlySpan<uint>(groups, Math.Max(count, 0)).ToArray();
         }
     }

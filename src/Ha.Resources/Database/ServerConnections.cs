@@ -27,13 +27,13 @@ internal static class ServerConnections
     /// <summary>Destroys a process's TCP connections to the given address and port, so that calls blocked on them fail
     /// immediately.</summary>
     /// <returns>The number of connections destroyed; 0 on a kernel without CONFIG_INET_DIAG_DESTROY.</returns>
-    public static int Cut(int process, IPEndPoint peer)
+    public static int Abort(int process, IPEndPoint peer)
     {
         var address = peer.Address.GetAddressBytes();
         var family = address.Length == 4 ? Ipv4 : Ipv6;
         var found = new List<(byte[] Id, string Name)>();
         using var kernel = new NetlinkSocket(protocol: SocketDiagnosis);
-        _ = kernel.AskForAll(Request(List, ForAll, family, []), (answer, _) =>
+        _ = kernel.Dump(Request(List, ForAll, family, []), (answer, _) =>
         {
             if (answer.Length >= InodeInAnswer + sizeof(uint) && answer.Slice(IdInAnswer, IdBytes) is var id
                 && BinaryPrimitives.ReadUInt16BigEndian(id[2..]) == peer.Port && id[20..].StartsWith(address))
@@ -44,7 +44,7 @@ internal static class ServerConnections
         });
         var open = found.Count == 0 ? [] : OpenIn(process);
         return found.Count(
-            one => open.Contains(one.Name) && kernel.Ask(Request(Destroy, WithAnswer, family, one.Id)) == 0);
+            one => open.Contains(one.Name) && kernel.Request(Request(Destroy, WithAnswer, family, one.Id)) == 0);
     }
 
     private static byte[] Request(ushort type, ushort flags, byte family, ReadOnlySpan<byte> id)

@@ -19,7 +19,7 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
 
     // Arguments of a standalone backend, which accepts no clients. pg_rewind or an administrator runs one to repair the
     // data.
-    private static readonly string[] s_alone = ["--single", "--boot", "--check"];
+    private static readonly string[] s_standaloneArguments = ["--single", "--boot", "--check"];
 
     // How often the thread that waits for a process to exit checks for cancellation.
     private const int WatchMs = 1000;
@@ -60,7 +60,7 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
         }
 
         var named = LockedBy();
-        if ((named is { } number && IsOurs(number) ? number : First(named)) is not { } id)
+        if ((named is { } number && IsOurs(number) ? number : FindMainProcess(named)) is not { } id)
         {
             return false;
         }
@@ -74,7 +74,7 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
     /// millisecond.</summary>
     /// <param name="ended">Called on a dedicated thread.</param>
     /// <param name="cancel">Stops watching.</param>
-    public static void TellEnd(int id, Action ended, CancellationToken cancel) => _ = Task.Factory.StartNew(
+    public static void NotifyOnExit(int id, Action ended, CancellationToken cancel) => _ = Task.Factory.StartNew(
         () =>
         {
             var descriptor = (int)Libc.syscall(NativeProcess.PidfdOpenCall, id, 0);
@@ -111,11 +111,11 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
     }
 
     /// <summary>Returns the PIDs of all running processes of this server.</summary>
-    public List<int> All() => FileStatus.Of(data) is { } folder ? Numbers().Where(id => IsIn(id, folder)).ToList() : [];
+    public List<int> All() => FileStatus.Of(data) is { } folder ? AllPids().Where(id => IsIn(id, folder)).ToList() : [];
 
     /// <summary>True if a server is being launched but has not changed into its data directory yet. At that stage it
     /// may still be pg_ctl, or the shell that pg_ctl starts.</summary>
-    public bool IsBegun() => Numbers().Any(id => TitleOf(id) is var title
+    public bool IsLaunching() => AllPids().Any(id => TitleOf(id) is var title
         && title.Contains(data, StringComparison.Ordinal) && title.Contains("-D", StringComparison.Ordinal)
         && !IsOurs(id)
         && (title.StartsWith("/bin/sh\0-c\0exec ", StringComparison.Ordinal)
@@ -130,14 +130,14 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
             return null;
         }
 
-        return Numbers()
+        return AllPids()
             .Where(id => IsServer(id) && FileStatus.Of($"/proc/{id}/cwd") is { } folder && !folder.IsSameAs(own))
             .Where(id => TablespacesOf(id).Any(used => used.IsSameAs(space)))
             .Select(id => (int?)id)
             .FirstOrDefault();
     }
 
-    private static IEnumerable<int> Numbers() => Directory.EnumerateDirectories("/proc")
+    private static IEnumerable<int> AllPids() => Directory.EnumerateDirectories("/proc")
         .Select(path => int.TryParse(
             Path.GetFileName(path), NumberStyles.None, CultureInfo.InvariantCulture, out var id) ? id : 0)
         .Where(id => id > 0);
@@ -162,17 +162,17 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
     // Finds the main process. With a lock file, it is the process whose PID inside its own namespace matches the file;
     // parentage is not used because an orphan of a killed server looks like a main process until it sets its title.
     // Without a lock file, it is the server process whose parent is not a server process.
-    private int? First(int? named)
+    private int? FindMainProcess(int? named)
     {
         var all = All();
-        return all.Where(id => named is { } number ? NumberWithin(id) == number
+        return all.Where(id => named is { } number ? NamespacePidOf(id) == number
                 : TitleOf(id) is var title && !title.StartsWith("postgres: ", StringComparison.Ordinal)
-                    && !title.Split('\0').Any(s_alone.Contains) && !all.Contains(ParentOf(id)))
+                    && !title.Split('\0').Any(s_standaloneArguments.Contains) && !all.Contains(ParentOf(id)))
             .Select(id => (int?)id)
             .FirstOrDefault();
     }
 
-    private static int NumberWithin(int id)
+    private static int NamespacePidOf(int id)
     {
         try
         {
@@ -265,7 +265,7 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
 
         var socket = Path.Combine(socketFolder, string.Create(CultureInfo.InvariantCulture, $".s.PGSQL.{port}"));
         var isStale = Holder(socket + ".lock") is { } holder && !IsServer(holder);
-        account.Files(() =>
+        account.Impersonate(() =>
         {
             File.Delete(Path.Combine(data, "postmaster.pid"));
             if (isStale)
@@ -294,7 +294,7 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
     private int? LockedBy() => Holder(Path.Combine(data, "postmaster.pid"));
 
     /// <summary>Returns the PID in a lock file, or null if there is none.</summary>
-    public int? Holder(string path) => account.Files(() => Number(path));
+    public int? Holder(string path) => account.Impersonate(() => ReadPid(path));
 
     /// <summary>Returns a process's command name, or empty if the process no longer exists.</summary>
     public static string NameOf(int id)
@@ -325,7 +325,7 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
         }
     }
 
-    private static int? Number(string path)
+    private static int? ReadPid(string path)
     {
         try
         {

@@ -15,10 +15,10 @@ namespace Ha.Resources.Fencing;
 public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgents, IResourceAgents
 {
     /// <summary>The directory of the fence agents on most systems.</summary>
-    public const string DefaultFolder = "/usr/sbin";
+    public const string DefaultDirectory = "/usr/sbin";
 
     private readonly HashSet<string> _watched = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, Abilities> _known = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Capabilities> _known = new(StringComparer.Ordinal);
     private readonly Lock _gate = new();
 
     /// <inheritdoc/>
@@ -34,28 +34,28 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
 
         // Try the action before fetching the agent's metadata, which would delay fencing by about a second. The
         // metadata is fetched only if the attempt fails.
-        var known = Known(request.Agent);
-        var result = await Call(Suited(request, known), known, cancel);
+        var known = CachedCapabilities(request.Agent);
+        var result = await Call(AdaptAction(request, known), known, cancel);
         var left = request.Timeout - result.Took;
         if (result.Succeeded || known is not null || request.Target.Length == 0 || left <= TimeSpan.Zero
-            || await Learn(request.Agent, left, cancel) is not { } learned)
+            || await LoadCapabilities(request.Agent, left, cancel) is not { } learned)
         {
             return result;
         }
 
-        var suited = Suited(request with { Timeout = left }, learned);
+        var suited = AdaptAction(request with { Timeout = left }, learned);
         return InputOf(suited, learned) == InputOf(request, null)
             ? result
             : await Call(suited, learned, cancel);
     }
 
     // Storage and network fence agents have no reboot action, so "off" is used instead and the node stays cut off.
-    private static FenceRequest Suited(FenceRequest request, Abilities? known) =>
+    private static FenceRequest AdaptAction(FenceRequest request, Capabilities? known) =>
         request.Action == "reboot" && known is { CanReboot: false } && !request.Parameters.ContainsKey("pcmk_reboot_action")
             ? request with { Action = "off" }
             : request;
 
-    private async Task<FenceResult> Call(FenceRequest request, Abilities? known, CancellationToken cancel)
+    private async Task<FenceResult> Call(FenceRequest request, Capabilities? known, CancellationToken cancel)
     {
         var (path, error, _) = AgentPaths.Find(folder, request.Agent.Type);
         if (error.Length > 0)
@@ -134,7 +134,7 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
 
                     if (request.Action == OperationName.Start)
                     {
-                        await Learn(request.Agent, request.Timeout, cancel);
+                        await LoadCapabilities(request.Agent, request.Timeout, cancel);
                     }
                 }
 
@@ -148,9 +148,9 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
 
     // Fetches and caches the agent's capabilities from its metadata. Returns null if no usable metadata is available,
     // in which case the agent is assumed to support reboot.
-    private async Task<Abilities?> Learn(AgentName agent, TimeSpan timeout, CancellationToken cancel)
+    private async Task<Capabilities?> LoadCapabilities(AgentName agent, TimeSpan timeout, CancellationToken cancel)
     {
-        if (Known(agent) is { } known)
+        if (CachedCapabilities(agent) is { } known)
         {
             return known;
         }
@@ -163,7 +163,7 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
         }
 
         var names = metadata.Parameters.Select(parameter => parameter.Name).ToList();
-        var learned = new Abilities(
+        var learned = new Capabilities(
             metadata.Actions.Any(action => action.Name == "reboot"),
             names.Contains("plug") ? "plug" : names.Contains("port") ? "port" : names.Count > 0 ? "" : null);
         lock (_gate)
@@ -174,7 +174,7 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
         return learned;
     }
 
-    private Abilities? Known(AgentName agent)
+    private Capabilities? CachedCapabilities(AgentName agent)
     {
         lock (_gate)
         {
@@ -184,7 +184,7 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
 
     /// <summary>Builds the agent's standard input, with one name=value pair per line. The cluster's own <c>pcmk_*</c>
     /// parameters are left out.</summary>
-    private static string InputOf(FenceRequest request, Abilities? known)
+    private static string InputOf(FenceRequest request, Capabilities? known)
     {
         var text = new StringBuilder();
         foreach (var (name, value) in request.Parameters)
@@ -226,5 +226,5 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
     /// <param name="CanReboot">True if it has a reboot action.</param>
     /// <param name="Plug">The parameter that selects the target ("plug" or "port"); empty if it has neither, and null
     /// if it lists no parameters.</param>
-    private sealed record Abilities(bool CanReboot, string? Plug);
+    private sealed record Capabilities(bool CanReboot, string? Plug);
 }

@@ -53,14 +53,14 @@ public static class FencingDevices
 
     // An explicitly configured watchdog device limits watchdog fencing to the nodes that it lists.
     private static Primitive? WatchdogOf(Configuration configuration, string target) =>
-        !WatchdogPromise.Counts(configuration) ? null
+        !WatchdogPromise.IsUsable(configuration) ? null
         : All(configuration).Where(IsWatchdog).ToList() is { Count: > 0 } own
-            ? own.Find(device => Knows(device, target))
+            ? own.Find(device => CanFence(device, target))
         : s_watchdog;
 
     private static ValueList<ValueList<Primitive>> DeviceAttempts(Configuration configuration, string target)
     {
-        var isCounted = WatchdogPromise.Counts(configuration);
+        var isCounted = WatchdogPromise.IsUsable(configuration);
         var devices = All(configuration).Where(device => isCounted || !IsWatchdog(device))
             .ToDictionary(device => device.Id, StringComparer.Ordinal);
         if (isCounted && WatchdogOf(configuration, target) is { } watchdog)
@@ -77,7 +77,7 @@ public static class FencingDevices
                 .Select(level => level.Devices.Select(id => devices[id]).ToValueList())
                 .ToValueList()
             : devices.Values
-                .Where(device => !IsWatchdog(device) && Knows(device, target))
+                .Where(device => !IsWatchdog(device) && CanFence(device, target))
                 .OrderBy(device => device.Id, StringComparer.Ordinal)
                 .Select(device => (ValueList<Primitive>)[device])
                 .ToValueList();
@@ -95,7 +95,7 @@ public static class FencingDevices
 
         var attributes = configuration.Nodes.FirstOrDefault(node => node.Name == target)?.Attributes ?? [];
         var first = configuration.FencingLevels.FirstOrDefault(level =>
-                level.TargetPattern is { } pattern && Fits(pattern, target))
+                level.TargetPattern is { } pattern && MatchesPattern(pattern, target))
             ?? configuration.FencingLevels.FirstOrDefault(level =>
                 level.TargetAttribute is { } name && attributes.Reverse().OrderByDescending(set => set.Score)
                     .SelectMany(set => set.Values).FirstOrDefault(pair => pair.Name == name).Value is { } value
@@ -126,7 +126,7 @@ public static class FencingDevices
     /// <summary>True if a device lists the node as a target, or does not restrict its targets. A device whose targets
     /// would have to be queried (<c>pcmk_host_check</c> is dynamic-list or status) is simply tried, because its agent
     /// rejects unknown hosts.</summary>
-    public static bool Knows(Primitive device, string target)
+    public static bool CanFence(Primitive device, string target)
     {
         var parameters = ParametersOf(device);
         var check = parameters.GetValueOrDefault("pcmk_host_check");
@@ -206,7 +206,7 @@ public static class FencingDevices
 
     /// <summary>True if the devices' delays break the tie when two nodes try to fence each other at the same
     /// time.</summary>
-    public static bool AreToldApart(Configuration configuration, string one, string other)
+    public static bool DelaysBreakTie(Configuration configuration, string one, string other)
     {
         (TimeSpan Least, TimeSpan Most) DelaysFor(string target) =>
             Attempts(configuration, target) is [[var device, ..], ..] && ParametersOf(device) is var parameters
@@ -217,7 +217,7 @@ public static class FencingDevices
 
     // The pattern is user input, so it is matched without backtracking, in linear time. An invalid pattern matches no
     // node.
-    private static bool Fits(string pattern, string target)
+    private static bool MatchesPattern(string pattern, string target)
     {
         try
         {

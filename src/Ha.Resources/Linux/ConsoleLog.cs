@@ -32,7 +32,7 @@ public sealed class ConsoleLog(LogLevel least, TextWriter? target = null)
         }
     }
 
-    private static string Escape(string text) => !text.Any(PlainText.IsHidden) ? text
-        : string.Concat(text.Select(letter => !PlainText.IsHidden(letter) ? letter.ToString()
+    private static string Escape(string text) => !text.Any(PlainText.IsUnsafe) ? text
+        : string.Concat(text.Select(letter => !PlainText.IsUnsafe(letter) ? letter.ToString()
             : letter == '\n' ? " | " : letter > 0xff ? $"\\u{(int)letter:x4}" : $"\\x{(int)letter:x2}"));
 }

@@ -12,7 +12,7 @@ internal static unsafe class KernelFile
     private const int WriteOnly = 1;
     private const int Create = 0x40;
     private const int Truncate = 0x200;
-    private const int PieceBytes = 4096;
+    private const int ChunkBytes = 4096;
 
     /// <summary>Returns the file's contents, or empty if it does not exist or cannot be read.</summary>
     public static string Read(string path)
@@ -23,10 +23,10 @@ internal static unsafe class KernelFile
             return "";
         }
 
-        var piece = stackalloc byte[PieceBytes];
+        var piece = stackalloc byte[ChunkBytes];
         var all = new ArrayBufferWriter<byte>();
         nint count;
-        while ((count = Libc.read(descriptor, piece, PieceBytes)) > 0)
+        while ((count = Libc.read(descriptor, piece, ChunkBytes)) > 0)
         {
             all.Write(new ReadOnlySpan<byte>(piece, (int)count));
         }
@@ -41,7 +41,7 @@ internal static unsafe class KernelFile
 
     /// <summary>Creates or truncates a file and writes to it. A new file has mode 0600.</summary>
     /// <returns>False if the directory does not exist or the write fails.</returns>
-    public static bool TryMake(string path, string text) => TryWrite(path, text, WriteOnly | Create | Truncate);
+    public static bool TryCreate(string path, string text) => TryWrite(path, text, WriteOnly | Create | Truncate);
 
     private static bool TryWrite(string path, string text, int flags)
     {

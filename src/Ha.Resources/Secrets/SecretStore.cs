@@ -20,7 +20,8 @@ public sealed partial class SecretStore(string folder, string? credentialFolder)
     private const UnixFileMode ForOthers =
         UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.GroupWrite | UnixFileMode.OtherExecute;
 
-    private const UnixFileMode FolderMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+    private const UnixFileMode DirectoryMode =
+        UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
     private const UnixFileMode FileMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     /// <summary>Replaces every secret reference in the parameters with its value.</summary>
@@ -85,9 +86,9 @@ public sealed partial class SecretStore(string folder, string? credentialFolder)
 
         try
         {
-            if (!TimedLook.Try(path, () => File.Exists(path), out var isThere))
+            if (!StatWithTimeout.Try(path, () => File.Exists(path), out var isThere))
             {
-                return $"{path} {TimedLook.NoAnswer}";
+                return $"{path} {StatWithTimeout.NoAnswer}";
             }
 
             if (!isThere)
@@ -123,7 +124,7 @@ public sealed partial class SecretStore(string folder, string? credentialFolder)
 
     /// <summary>Stores a secret, atomically replacing any existing secret of that name.</summary>
     /// <returns>An error message, or empty on success.</returns>
-    public string Keep(string name, string secret)
+    public string Save(string name, string secret)
     {
         if (!SafeName().IsMatch(name))
         {
@@ -137,7 +138,7 @@ public sealed partial class SecretStore(string folder, string? credentialFolder)
 
         try
         {
-            Directory.CreateDirectory(folder, FolderMode);
+            Directory.CreateDirectory(folder, DirectoryMode);
             var path = Path.Combine(folder, name);
             var next = Path.Combine(folder, $".{name}.new");
             File.Delete(next);
@@ -163,7 +164,7 @@ public sealed partial class SecretStore(string folder, string? credentialFolder)
 
     /// <summary>Deletes a secret.</summary>
     /// <returns>An error message if it does not exist or cannot be deleted, otherwise empty.</returns>
-    public string Forget(string name)
+    public string Delete(string name)
     {
         var path = Path.Combine(folder, name);
         if (!SafeName().IsMatch(name) || !File.Exists(path))

@@ -5,7 +5,7 @@ namespace Ha.Resources.Watchdog;
 public interface IWatchdog : IDisposable
 {
     /// <summary>Feeds the watchdog, which restarts its timer.</summary>
-    void Pat();
+    void Feed();
 
     /// <summary>Disarms the watchdog. Without this call, the timer keeps running after the daemon exits and resets the
     /// host.</summary>

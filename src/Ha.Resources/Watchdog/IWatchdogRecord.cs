@@ -6,16 +6,16 @@ namespace Ha.Resources.Watchdog;
 public interface IWatchdogRecord
 {
     /// <summary>Returns the state that a previous daemon process saved, or null if there is none.</summary>
-    WatchdogLegacy? Read();
+    SavedWatchdogState? Read();
 
     /// <summary>Saves the state.</summary>
     /// <param name="legacy">The state, or null if other nodes no longer rely on this node's watchdog.</param>
     /// <returns>False if it could not be saved. The node must then not offer watchdog fencing.</returns>
-    bool Write(WatchdogLegacy? legacy);
+    bool Write(SavedWatchdogState? legacy);
 }
 
 /// <summary>The watchdog fencing state that is saved for the next daemon process.</summary>
 /// <param name="Promise">The time after the last confirmed contact at which other nodes may assume that this node has
 /// reset itself.</param>
 /// <param name="SinceHeard">The time since a majority last confirmed contact with this node.</param>
-public sealed record WatchdogLegacy(TimeSpan Promise, TimeSpan SinceHeard);
+public sealed record SavedWatchdogState(TimeSpan Promise, TimeSpan SinceHeard);

@@ -31,7 +31,7 @@ public static class WatchdogChecks
     /// the reset happens before other nodes assume it has.</summary>
     /// <param name="timeout">The watchdog timeout. Without watchdog fencing, a node has this long to stop its
     /// resources, and is reset after the same time again.</param>
-    public static bool MayLive(WatchdogView view, TimeSpan timeout) => view.Promise is { } promise
+    public static bool ShouldFeed(WatchdogView view, TimeSpan timeout) => view.Promise is { } promise
         ? !view.IsBeingFenced && (!view.RunsSomething || IsInTime(promise, view.SinceHeard, timeout))
         : view.IsActive || !view.RunsSomething || view.NoQuorumPolicy switch
         {

@@ -10,7 +10,7 @@ public sealed class WatchdogDevice : IWatchdog
 {
     private const uint SetTimeout = 0xC0045706;
     private const byte Alive = (byte)'.';
-    private const byte Farewell = (byte)'V';
+    private const byte MagicClose = (byte)'V';
 
     // A FileStream is used because RandomAccess rejects non-seekable files such as this device.
     private readonly FileStream _file;
@@ -41,10 +41,10 @@ public sealed class WatchdogDevice : IWatchdog
     }
 
     /// <inheritdoc/>
-    public void Pat() => _file.Write([Alive]);
+    public void Feed() => _file.Write([Alive]);
 
     /// <inheritdoc/>
-    public void Disarm() => _file.Write([Farewell]);
+    public void Disarm() => _file.Write([MagicClose]);
 
     /// <inheritdoc/>
     public void Dispose() => _file.Dispose();

@@ -10,14 +10,14 @@ namespace Ha.Resources.Watchdog;
 public sealed class WatchdogRecordFile(string path, string boot) : IWatchdogRecord
 {
     /// <inheritdoc/>
-    public WatchdogLegacy? Read()
+    public SavedWatchdogState? Read()
     {
         try
         {
             return File.ReadAllLines(path) is [var of, var promise, var heard] && of == boot
                 && long.TryParse(promise, NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds)
                 && long.TryParse(heard, NumberStyles.None, CultureInfo.InvariantCulture, out var stamp)
-                    ? new WatchdogLegacy(
+                    ? new SavedWatchdogState(
                         TimeSpan.FromMilliseconds(milliseconds), TimeProvider.System.GetElapsedTime(stamp))
                     : null;
         }
@@ -28,7 +28,7 @@ public sealed class WatchdogRecordFile(string path, string boot) : IWatchdogReco
     }
 
     /// <inheritdoc/>
-    public bool Write(WatchdogLegacy? legacy)
+    public bool Write(SavedWatchdogState? legacy)
     {
         try
         {

@@ -10,13 +10,13 @@ namespace Ha.Simulation.Engine;
 /// suspended.</summary>
 public sealed class EmbeddedNetwork : ISimulatedNetwork
 {
-    private const int HellosUntilLost = 5;
+    private const int HeartbeatsUntilLost = 5;
 
     // Scales down UnknownDropPercent: losing a message on an established connection is much rarer than corosync
     // dropping one in a new ring.
     private const int LossDivisor = 50;
 
-    private static readonly TimeSpan s_longestWay = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan s_maxLatency = TimeSpan.FromMilliseconds(1);
 
     private readonly Func<TimeSpan> _now;
     private readonly Action<TimeSpan, Action> _after;
@@ -48,7 +48,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
         _nodes = names.Select((name, index) => new LinkNode((uint)(index + 1), name, votes?[index] ?? 1)).ToValueList();
         _hosts = [.. _nodes.Select(node => new EmbeddedHost(node.NodeId))];
         _membership = new SimulatedMembership(
-            random, after, (one, other) => Hears(one.NodeId, other.NodeId),
+            random, after, (one, other) => CanReceive(one.NodeId, other.NodeId),
             (program, input) => StepAs(Of(program.NodeId), program, input))
         {
             IsFaulty = () => Faults.UnknownDropPercent > 0,
@@ -58,7 +58,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
     /// <inheritdoc/>
     public EngineFaults Faults { get; set; }
 
-    private ViewConfig Config => new(Faults.DetectionTime / HellosUntilLost, Faults.DetectionTime);
+    private ViewConfig Config => new(Faults.DetectionTime / HeartbeatsUntilLost, Faults.DetectionTime);
 
     /// <inheritdoc/>
     public void StartEngine(uint node)
@@ -67,7 +67,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
         {
             var self = new LinkMember(node, ++_process);
             host.State = ViewMachine.Start(self, _nodes, _now());
-            link.Tell(new LinkEvent.Connected(self, link.Name, _nodes, _nodes.Count == 2));
+            link.Deliver(new LinkEvent.Connected(self, link.Name, _nodes, _nodes.Count == 2));
             Step(host, new ViewInput.TimePassed());
             _membership.Start(self);
         }
@@ -79,7 +79,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
         if (Of(node) is { State: not null } host)
         {
             End(host);
-            host.Link?.Tell(new LinkEvent.Lost(reason));
+            host.Link?.Deliver(new LinkEvent.Lost(reason));
         }
     }
 
@@ -90,29 +90,29 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
     public void Thaw(uint node)
     {
         Of(node).IsFrozen = false;
-        GoOn(Of(node));
+        Resume(Of(node));
     }
 
     /// <inheritdoc/>
-    public void PauseProgram(uint node, bool isPaused)
+    public void PauseDaemon(uint node, bool isPaused)
     {
         Of(node).IsPaused = isPaused;
-        GoOn(Of(node));
+        Resume(Of(node));
     }
 
     /// <inheritdoc/>
-    public void Skip(uint node, uint sender, int count) => Of(node).Skipped[sender] = count;
+    public void DropMessages(uint node, uint sender, int count) => Of(node).Skipped[sender] = count;
 
     /// <inheritdoc/>
-    public void Clog(uint node, TimeSpan length) => Of(node).BusyUntil = _now() + length;
+    public void Congest(uint node, TimeSpan length) => Of(node).BusyUntil = _now() + length;
 
     /// <inheritdoc/>
-    public bool Hears(uint listener, uint sender) =>
+    public bool CanReceive(uint listener, uint sender) =>
         Of(listener).Side == Of(sender).Side && !Of(sender).IsMute && !_broken.Contains((listener, sender))
         && !_broken.Contains((sender, listener));
 
     /// <inheritdoc/>
-    public bool IsStill(uint node) => Of(node).IsFrozen;
+    public bool IsFrozen(uint node) => Of(node).IsFrozen;
 
     /// <inheritdoc/>
     public void Split(IReadOnlyList<int> sides)
@@ -138,7 +138,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
     }
 
     /// <inheritdoc/>
-    public void Alter(uint node) => Of(node).AltersNext = true;
+    public void CorruptNextEntry(uint node) => Of(node).AltersNext = true;
 
     /// <inheritdoc/>
     public void Heal()
@@ -153,7 +153,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
             host.BusyUntil = TimeSpan.Zero;
             host.AltersNext = false;
             host.Skipped.Clear();
-            GoOn(host);
+            Resume(host);
         }
     }
 
@@ -216,17 +216,17 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
         _membership.End(state.Self);
         foreach (var other in _hosts.Where(other => other != host))
         {
-            Travel(host, other, () =>
+            Transmit(host, other, () =>
             {
                 if (_isPowered(host.Node) && !host.IsFrozen)
                 {
-                    Step(other, new ViewInput.ProgramEnded(state.Self));
+                    Step(other, new ViewInput.DaemonExited(state.Self));
                 }
             });
         }
     }
 
-    private void GoOn(EmbeddedHost host)
+    private void Resume(EmbeddedHost host)
     {
         if (host.IsFrozen || host.IsPaused)
         {
@@ -266,8 +266,8 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
         }
 
         (host.State, var effects) = ViewMachine.Step(Config, host.State, input, _now());
-        Wake(host);
-        Carry(host, effects);
+        ScheduleTimer(host);
+        ApplyEffects(host, effects);
     }
 
     private void StepAs(EmbeddedHost host, LinkMember self, ViewInput input)
@@ -278,7 +278,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
         }
     }
 
-    private void Carry(EmbeddedHost host, ImmutableArray<ViewEffect> effects)
+    private void ApplyEffects(EmbeddedHost host, ImmutableArray<ViewEffect> effects)
     {
         foreach (var effect in effects)
         {
@@ -287,16 +287,16 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
                 case ViewEffect.Send send:
                     Send(host, Of(send.To), send.Message);
                     break;
-                case ViewEffect.Ask ask:
-                    Ask(host, Of(ask.Node));
+                case ViewEffect.ProbeHost ask:
+                    ProbeHost(host, Of(ask.Node));
                     break;
-                case ViewEffect.Tell { Event: LinkEvent.Delivered delivered } when host.AltersNext
+                case ViewEffect.Publish { Event: LinkEvent.Delivered delivered } when host.AltersNext
                     && AlteredEntry.Of(delivered.Message) is { } altered:
                     host.AltersNext = false;
-                    host.Link?.Tell(delivered with { Message = altered });
+                    host.Link?.Deliver(delivered with { Message = altered });
                     break;
-                case ViewEffect.Tell tell:
-                    host.Link?.Tell(tell.Event);
+                case ViewEffect.Publish tell:
+                    host.Link?.Deliver(tell.Event);
                     break;
             }
         }
@@ -309,7 +309,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
             return;
         }
 
-        Travel(from, to, () =>
+        Transmit(from, to, () =>
         {
             if (to.Skipped.TryGetValue(from.Node, out var skipped) && skipped > 0)
             {
@@ -323,36 +323,36 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
     }
 
     // A probe of the peer's kernel and its reply; both directions must be open.
-    private void Ask(EmbeddedHost from, EmbeddedHost to) => Travel(from, to, () =>
+    private void ProbeHost(EmbeddedHost from, EmbeddedHost to) => Transmit(from, to, () =>
     {
         if (_isPowered(to.Node) && !to.IsFrozen)
         {
             var isEmpty = to.State is null;
-            Travel(to, from, () => Step(from, new ViewInput.HostAnswered(to.Node, isEmpty)));
+            Transmit(to, from, () => Step(from, new ViewInput.HostAnswered(to.Node, isEmpty)));
         }
     });
 
     // Messages between two hosts arrive in order. A message that is in flight when the link is cut is lost.
-    private void Travel(EmbeddedHost from, EmbeddedHost to, Action arrive)
+    private void Transmit(EmbeddedHost from, EmbeddedHost to, Action arrive)
     {
-        if (!Hears(to.Node, from.Node))
+        if (!CanReceive(to.Node, from.Node))
         {
             return;
         }
 
-        var at = _now() + ((s_longestWay + Faults.LongestLag) * _random.NextDouble());
+        var at = _now() + ((s_maxLatency + Faults.LongestLag) * _random.NextDouble());
         var last = to.LastFrom.GetValueOrDefault(from.Node);
         to.LastFrom[from.Node] = at = at > last ? at : last;
         _after(at - _now(), () =>
         {
-            if (Hears(to.Node, from.Node))
+            if (CanReceive(to.Node, from.Node))
             {
                 arrive();
             }
         });
     }
 
-    private void Wake(EmbeddedHost host)
+    private void ScheduleTimer(EmbeddedHost host)
     {
         var state = host.State!;
         var due = ViewMachine.DueAt(Config, state);
@@ -376,7 +376,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
             }
             else
             {
-                Wake(host);
+                ScheduleTimer(host);
             }
         });
     }

@@ -23,19 +23,19 @@ public interface ISimulatedNetwork
     void Thaw(uint node);
 
     /// <summary>Suspends or resumes a host's daemon while its kernel keeps running.</summary>
-    void PauseProgram(uint node, bool isPaused);
+    void PauseDaemon(uint node, bool isPaused);
 
     /// <summary>Makes a node miss the next <paramref name="count"/> messages from one sender.</summary>
-    void Skip(uint node, uint sender, int count);
+    void DropMessages(uint node, uint sender, int count);
 
     /// <summary>Makes the engine reject a node's outgoing messages with "try again" for the given time.</summary>
-    void Clog(uint node, TimeSpan length);
+    void Congest(uint node, TimeSpan length);
 
     /// <summary>Returns true if packets from the sender reach the listener.</summary>
-    bool Hears(uint listener, uint sender);
+    bool CanReceive(uint listener, uint sender);
 
     /// <summary>Returns true if the host is suspended by <see cref="Freeze"/>.</summary>
-    bool IsStill(uint node);
+    bool IsFrozen(uint node);
 
     /// <summary>Partitions the network; the list gives each node's partition number. The engine notices after the
     /// detection time.</summary>
@@ -45,7 +45,7 @@ public interface ISimulatedNetwork
     void Mute(uint node, bool isMute);
 
     /// <summary>Corrupts the next log entry that the node receives.</summary>
-    void Alter(uint node);
+    void CorruptNextEntry(uint node);
 
     /// <summary>Ends all engine and network faults.</summary>
     void Heal();

@@ -33,7 +33,7 @@ internal sealed class SimulatedEngine(SimulatedScheduler scheduler, uint node)
     public SimulatedRing? Ring { get; set; }
 
     /// <summary>The number of upcoming messages to drop, by sender node ID.</summary>
-    public Dictionary<uint, int> Unknown { get; } = [];
+    public Dictionary<uint, int> PendingDrops { get; } = [];
 
     /// <summary>True once the engine has been in a ring with all nodes since it started. Two-node quorum with
     /// wait_for_all requires this.</summary>
@@ -56,7 +56,7 @@ internal sealed class SimulatedEngine(SimulatedScheduler scheduler, uint node)
     {
         if (lag == TimeSpan.Zero && _inbox.Count == 0 && !IsFrozen)
         {
-            Link?.Tell(happened);
+            Link?.Deliver(happened);
             return;
         }
 
@@ -72,7 +72,7 @@ internal sealed class SimulatedEngine(SimulatedScheduler scheduler, uint node)
     }
 
     /// <summary>Discards the queued events, when the engine or its daemon exits.</summary>
-    public void Forget() => _inbox.Clear();
+    public void ClearInbox() => _inbox.Clear();
 
     private void Pump()
     {
@@ -88,7 +88,7 @@ internal sealed class SimulatedEngine(SimulatedScheduler scheduler, uint node)
             while (!IsFrozen && _inbox.TryPeek(out var next) && next.At <= scheduler.Now)
             {
                 _inbox.Dequeue();
-                Link?.Tell(next.Event);
+                Link?.Deliver(next.Event);
             }
 
             Pump();

@@ -40,5 +40,5 @@ public sealed class SimulatedLink : IClusterLink
     /// <inheritdoc/>
     public SendOutcome Multicast(ReadOnlyMemory<byte> message) => _network.Send(this, message);
 
-    internal void Tell(LinkEvent happened) => _onEvent?.Invoke(happened);
+    internal void Deliver(LinkEvent happened) => _onEvent?.Invoke(happened);
 }

@@ -52,7 +52,7 @@ internal sealed class SimulatedMembership(
 
         members.RemoveWhere(member => member.NodeId == known.NodeId);
         members.Add(known);
-        Tell(knower, members);
+        NotifyMembers(knower, members);
         if (random.Next(ForgottenOneIn) == 0)
         {
             after(s_longestStay * random.NextDouble(), () => Forget(knower, known));
@@ -63,11 +63,11 @@ internal sealed class SimulatedMembership(
     {
         if (IsFaulty() && _known.TryGetValue(knower, out var members) && members.Remove(known))
         {
-            Tell(knower, members);
+            NotifyMembers(knower, members);
             Join(knower, known);
         }
     }
 
-    private void Tell(LinkMember knower, SortedSet<LinkMember> members) =>
+    private void NotifyMembers(LinkMember knower, SortedSet<LinkMember> members) =>
         tell(knower, new ViewInput.MembersKnown(members.ToValueList()));
 }

@@ -48,7 +48,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
         engine.BusyUntil = TimeSpan.Zero;
         if (engine.Link is { IsOpen: true } link)
         {
-            link.Tell(ConnectedOf(link));
+            link.Deliver(ConnectedOf(link));
         }
 
         Reform(_scheduler.Now, TimeSpan.FromMilliseconds(200 + _random.Next(300)));
@@ -64,10 +64,10 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
         }
 
         engine.IsUp = false;
-        engine.Forget();
+        engine.ClearInbox();
         var ring = engine.Ring;
         engine.Ring = null;
-        engine.Link?.Tell(new LinkEvent.Lost(reason));
+        engine.Link?.Deliver(new LinkEvent.Lost(reason));
         if (ring is not null)
         {
             Reform(_scheduler.Now, Faults.DetectionTime);
@@ -92,23 +92,23 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
     }
 
     /// <inheritdoc/>
-    public void Skip(uint node, uint sender, int count) => Of(node).Unknown[sender] = count;
+    public void DropMessages(uint node, uint sender, int count) => Of(node).PendingDrops[sender] = count;
 
     /// <inheritdoc/>
-    public void PauseProgram(uint node, bool isPaused)
+    public void PauseDaemon(uint node, bool isPaused)
     {
         // Corosync is a separate process, so suspending the daemon does not affect it.
     }
 
     /// <inheritdoc/>
-    public void Clog(uint node, TimeSpan length) => Of(node).BusyUntil = _scheduler.Now + length;
+    public void Congest(uint node, TimeSpan length) => Of(node).BusyUntil = _scheduler.Now + length;
 
     /// <inheritdoc/>
-    public bool Hears(uint listener, uint sender) =>
+    public bool CanReceive(uint listener, uint sender) =>
         Of(listener).Side == Of(sender).Side && !Of(sender).IsMute;
 
     /// <inheritdoc/>
-    public bool IsStill(uint node) => Of(node).IsFrozen;
+    public bool IsFrozen(uint node) => Of(node).IsFrozen;
 
     /// <inheritdoc/>
     public void Split(IReadOnlyList<int> sides)
@@ -147,7 +147,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
             engine.IsMute = false;
             engine.BusyUntil = TimeSpan.Zero;
             engine.AltersNext = false;
-            engine.Unknown.Clear();
+            engine.PendingDrops.Clear();
             engine.Thaw();
         }
 
@@ -166,14 +166,14 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
     public void Opened(SimulatedLink link)
     {
         var engine = Of(link.Self.NodeId);
-        engine.Forget();
+        engine.ClearInbox();
         engine.Link = link;
         if (!engine.IsUp)
         {
             return;
         }
 
-        link.Tell(ConnectedOf(link));
+        link.Deliver(ConnectedOf(link));
         if (engine.Ring is { } ring)
         {
             Change(ring, () => Join(ring, link));
@@ -190,7 +190,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
         }
 
         engine.Link = null;
-        engine.Forget();
+        engine.ClearInbox();
         if (engine.Ring is not { } ring)
         {
             return;
@@ -244,7 +244,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
         if (link.IsOpen)
         {
             ring.Group.Add(link.Self); // May replace a member that had the same process id.
-            TellGroup(ring);
+            AnnounceGroup(ring);
             var engine = Of(link.Self.NodeId);
             engine.Deliver(new LinkEvent.RingChanged(ring.Id, ring.Nodes), TimeSpan.Zero);
             engine.Deliver(QuorumOf(engine, ring), TimeSpan.Zero);
@@ -255,11 +255,11 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
     {
         if (!(Of(member.NodeId).Link is { IsOpen: true } link && link.Self == member) && ring.Group.Remove(member))
         {
-            TellGroup(ring);
+            AnnounceGroup(ring);
         }
     }
 
-    private void TellGroup(SimulatedRing ring)
+    private void AnnounceGroup(SimulatedRing ring)
     {
         var members = ring.Group.ToValueList();
         foreach (var node in ring.Nodes)
@@ -314,9 +314,9 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
                 continue;
             }
 
-            if (engine.Unknown.TryGetValue(sender.NodeId, out var dropped) && dropped > 0)
+            if (engine.PendingDrops.TryGetValue(sender.NodeId, out var dropped) && dropped > 0)
             {
-                engine.Unknown[sender.NodeId] = dropped - 1;
+                engine.PendingDrops[sender.NodeId] = dropped - 1;
                 continue;
             }
 
@@ -326,7 +326,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
     }
 
     /// <inheritdoc/>
-    public void Alter(uint node) => Of(node).AltersNext = true;
+    public void CorruptNextEntry(uint node) => Of(node).AltersNext = true;
 
     private TimeSpan Lag() =>
         Faults.LongestLag == TimeSpan.Zero ? TimeSpan.Zero : Faults.LongestLag * _random.NextDouble();
@@ -443,7 +443,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
         {
             engine.Ring = ring;
             engine.HasSeenAll |= nodes.Count == _nodes.Count;
-            engine.Unknown.Clear();
+            engine.PendingDrops.Clear();
             if (isAborted && _random.Next(2) == 0)
             {
                 continue; // The ring breaks before this member reports it to its daemon.
@@ -451,7 +451,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
 
             if (_random.Next(100) < Faults.UnknownDropPercent)
             {
-                engine.Unknown[nodes[_random.Next(nodes.Count)]] = 1 + _random.Next(3);
+                engine.PendingDrops[nodes[_random.Next(nodes.Count)]] = 1 + _random.Next(3);
             }
 
             Announce(engine, ring, members);

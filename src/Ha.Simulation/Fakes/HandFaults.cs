@@ -19,16 +19,16 @@ public sealed record AgentFaults
     public int HangPercent { get; init; }
 
     /// <summary>How many recurring monitors per thousand report a running resource as failed.</summary>
-    public int IllPerMille { get; init; }
+    public int MonitorFailPerMille { get; init; }
 
     /// <summary>The percentage of stops that report success but leave the resource running.</summary>
-    public int LiePercent { get; init; }
+    public int FalseStopPercent { get; init; }
 
     /// <summary>The percentage of starts that report success but start nothing.</summary>
-    public int HollowPercent { get; init; }
+    public int FalseStartPercent { get; init; }
 
     /// <summary>The ID of a resource whose monitors always fail while it runs; empty for none.</summary>
-    public string Ill { get; init; } = "";
+    public string FailingResource { get; init; } = "";
 
     /// <summary>The resources whose agents cannot be run at all, as if the file were not executable.</summary>
     public ValueList<string> Unrunnable { get; init; }
@@ -38,10 +38,10 @@ public sealed record AgentFaults
     public ValueList<string> Hanging { get; init; }
 
     /// <summary>The maximum duration of a call that does not hang.</summary>
-    public TimeSpan Longest { get; init; } = TimeSpan.FromMilliseconds(200);
+    public TimeSpan MaxDuration { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The maximum duration of a recurring monitor, if greater than <see cref="Longest"/>.</summary>
-    public TimeSpan LongestMonitor { get; init; }
+    /// <summary>The maximum duration of a recurring monitor, if greater than <see cref="MaxDuration"/>.</summary>
+    public TimeSpan MaxMonitorDuration { get; init; }
 }
 
 /// <summary>How fence agents and fence devices misbehave.</summary>
@@ -66,5 +66,5 @@ public sealed record FencingFaults
 
     /// <summary>True if the device completes a request even after the requesting daemon has died or canceled
     /// it.</summary>
-    public bool IsStubborn { get; init; }
+    public bool IgnoresCancellation { get; init; }
 }

@@ -13,20 +13,20 @@ internal sealed class MirrorStore : IDisposable
     private static int s_count;
 
     private readonly Random _random;
-    private readonly string _folder;
+    private readonly string _directory;
     private SqliteLogStore _store;
     private int _number;
 
     public MirrorStore(Random random)
     {
         _random = random;
-        _folder = Path.Combine(
+        _directory = Path.Combine(
             Directory.Exists(Memory) ? Memory : Path.GetTempPath(),
             $"ha-mirror-{Environment.ProcessId}-{Interlocked.Increment(ref s_count)}");
         _store = New(out _);
     }
 
-    private string LogPath => Path.Combine(_folder, $"{_number}", "log.db");
+    private string LogPath => Path.Combine(_directory, $"{_number}", "log.db");
 
     private string[] Files => [LogPath, LogPath + "-wal"];
 
@@ -34,10 +34,10 @@ internal sealed class MirrorStore : IDisposable
     public void Write(Func<ILogStore, Task> write) => Must.Hold(write(_store).IsCompletedSuccessfully);
 
     /// <summary>Deletes the files and opens an empty store.</summary>
-    public void Forget()
+    public void Reset()
     {
         _store.Dispose();
-        Directory.Delete(Path.Combine(_folder, $"{_number}"), recursive: true);
+        Directory.Delete(Path.Combine(_directory, $"{_number}"), recursive: true);
         _store = New(out _);
     }
 
@@ -57,9 +57,9 @@ internal sealed class MirrorStore : IDisposable
         }
 
         _store.Dispose();
-        Directory.Delete(Path.Combine(_folder, $"{_number}"), recursive: true);
+        Directory.Delete(Path.Combine(_directory, $"{_number}"), recursive: true);
         _number++;
-        Directory.CreateDirectory(Path.Combine(_folder, $"{_number}"));
+        Directory.CreateDirectory(Path.Combine(_directory, $"{_number}"));
         foreach (var (path, bytes) in Files.Zip(left))
         {
             File.WriteAllBytes(path, bytes);
@@ -73,7 +73,7 @@ internal sealed class MirrorStore : IDisposable
     public void Dispose()
     {
         _store.Dispose();
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 
     private SqliteLogStore New(out LogOpening opening)

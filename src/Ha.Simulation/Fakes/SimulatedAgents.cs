@@ -18,8 +18,8 @@ internal sealed class SimulatedAgents(
     {
         var now = faults();
         var boot = host.Boots;
-        var longest = request.Interval > TimeSpan.Zero && now.LongestMonitor > now.Longest
-            ? now.LongestMonitor : now.Longest;
+        var longest = request.Interval > TimeSpan.Zero && now.MaxMonitorDuration > now.MaxDuration
+            ? now.MaxMonitorDuration : now.MaxDuration;
         var took = TimeSpan.FromMilliseconds(1) + (longest * random.NextDouble());
         witness.AgentBegins(host.Name, request);
         if (request.Agent.IsFencing)
@@ -33,12 +33,12 @@ internal sealed class SimulatedAgents(
                 OperationStatus.Done, request.Action != OperationName.Monitor || _devices.Contains(request.ResourceId) ? 0 : 7, "", took));
         }
 
-        var mayHaveRun = host.Started.Begins(request);
+        var mayHaveRun = host.Started.BeforeOperation(request);
         if (now.Unrunnable.Contains(InstanceId.ResourceOf(request.ResourceId)))
         {
             await scheduler.Delay(TimeSpan.FromMilliseconds(1));
-            return End(request, IsThere(boot, cancel)
-                ? host.Started.Ends(request, AgentResult.NotRun(4, "is not executable"), mayHaveRun)
+            return End(request, IsAlive(boot, cancel)
+                ? host.Started.AfterOperation(request, AgentResult.NotRun(4, "is not executable"), mayHaveRun)
                 : Gone(took));
         }
 
@@ -46,7 +46,7 @@ internal sealed class SimulatedAgents(
         if (now.Hanging.Contains(named))
         {
             await scheduler.Delay(request.Timeout);
-            return End(request, IsThere(boot, cancel)
+            return End(request, IsAlive(boot, cancel)
                 ? new AgentResult(OperationStatus.Timeout, 1, "hangs", request.Timeout)
                 : Gone(took));
         }
@@ -55,26 +55,26 @@ internal sealed class SimulatedAgents(
         {
             var mayWork = random.Next(2) == 0 && request.Action is OperationName.Start or OperationName.Promote;
             await scheduler.Delay(request.Timeout * random.NextDouble());
-            if (mayWork && IsThere(boot, cancel))
+            if (mayWork && IsAlive(boot, cancel))
             {
                 Change(request);
             }
 
             await scheduler.Delay(request.Timeout * 0.5);
-            return End(request, IsThere(boot, cancel)
+            return End(request, IsAlive(boot, cancel)
                 ? new AgentResult(OperationStatus.Timeout, 1, "took too long", request.Timeout)
                 : Gone(took));
         }
 
         await scheduler.Delay(took);
-        return End(request, IsThere(boot, cancel)
-            ? host.Started.Ends(request, Answer(request, now, took), mayHaveRun)
+        return End(request, IsAlive(boot, cancel)
+            ? host.Started.AfterOperation(request, Answer(request, now, took), mayHaveRun)
             : Gone(took));
     }
 
     private static AgentResult Gone(TimeSpan took) => new(OperationStatus.Cancelled, 1, "the host is gone", took);
 
-    private bool IsThere(int boot, CancellationToken cancel) =>
+    private bool IsAlive(int boot, CancellationToken cancel) =>
         !cancel.IsCancellationRequested && host.IsPowered && host.Boots == boot;
 
     private AgentResult End(AgentRequest request, AgentResult result)
@@ -97,27 +97,27 @@ internal sealed class SimulatedAgents(
                 }
 
                 return new AgentResult(OperationStatus.Done, 1, "does not start", took);
-            case OperationName.Start when random.Next(100) < now.HollowPercent:
+            case OperationName.Start when random.Next(100) < now.FalseStartPercent:
                 return new AgentResult(OperationStatus.Done, 0, "", took);
             case OperationName.Stop when random.Next(100) < now.StopFailPercent && runs:
                 return new AgentResult(OperationStatus.Done, 1, "does not stop", took);
-            case OperationName.Stop when random.Next(100) < now.LiePercent && runs:
-                host.Lied.Add(request.ResourceId);
+            case OperationName.Stop when random.Next(100) < now.FalseStopPercent && runs:
+                host.FalselyStopped.Add(request.ResourceId);
                 return new AgentResult(OperationStatus.Done, 0, "", took);
-            case OperationName.Monitor when runs && now.Ill.Length > 0 && InstanceId.ResourceOf(
-                request.ResourceId) == now.Ill:
+            case OperationName.Monitor when runs && now.FailingResource.Length > 0 && InstanceId.ResourceOf(
+                request.ResourceId) == now.FailingResource:
                 return new AgentResult(OperationStatus.Done, 1, "is ill", took);
             case OperationName.Monitor:
-                return runs && request.Interval > TimeSpan.Zero && random.Next(1000) < now.IllPerMille
+                return runs && request.Interval > TimeSpan.Zero && random.Next(1000) < now.MonitorFailPerMille
                     ? new AgentResult(OperationStatus.Done, 1, "is ill", took)
-                    : new AgentResult(OperationStatus.Done, Look(request.ResourceId), "", took);
+                    : new AgentResult(OperationStatus.Done, MonitorExitCode(request.ResourceId), "", took);
             default:
                 Change(request);
                 return new AgentResult(OperationStatus.Done, 0, "", took);
         }
     }
 
-    private int Look(string resource) =>
+    private int MonitorExitCode(string resource) =>
         host.Promoted.Contains(resource) ? 8 : host.Running.Contains(resource) ? 0 : 7;
 
     private void Change(AgentRequest request)

@@ -9,7 +9,7 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
 {
     private LogSnapshot? _snapshot;
     private ImmutableList<LogEntry> _entries = [];
-    private Action? _onItsWay;
+    private Action? _pendingWrite;
     private Func<ILogStore, Task>? _mirrored;
     private int _boot;
     private bool _isOpen;
@@ -33,7 +33,7 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
     public bool FailsOnce { get; set; }
 
     /// <summary>True if the log is corrupted and has not been reopened since.</summary>
-    public bool IsRotten { get; private set; }
+    public bool IsCorrupted { get; private set; }
 
     /// <summary>Called after each durable write with the old and the new metadata. The new metadata is null if a
     /// corrupted log was discarded.</summary>
@@ -51,36 +51,36 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
     {
         var survives = random.Next(2) == 0;
         var found = Mirror?.Crash(_mirrored);
-        survives = found is null || IsRotten ? survives : !IsAs(found);
-        if (_onItsWay is { } write && survives)
+        survives = found is null || IsCorrupted ? survives : !Matches(found);
+        if (_pendingWrite is { } write && survives)
         {
             write();
         }
 
-        if (found is not null && !IsRotten && !IsAs(found))
+        if (found is not null && !IsCorrupted && !Matches(found))
         {
-            OnMismatch?.Invoke($"{found} is found in the files of {host}; {Look()} was written");
+            OnMismatch?.Invoke($"{found} is found in the files of {host}; {Peek()} was written");
         }
 
-        _onItsWay = null;
+        _pendingWrite = null;
         _mirrored = null;
         _isOpen = false;
         _boot++;
     }
 
-    private bool IsAs(LogOpening found) => found is LogOpening.Opened opened && opened.Meta == Meta
+    private bool Matches(LogOpening found) => found is LogOpening.Opened opened && opened.Meta == Meta
         && opened.Snapshot?.Index == _snapshot?.Index && opened.Snapshot?.Hash == _snapshot?.Hash
         && opened.Entries.SequenceEqual(_entries);
 
     /// <summary>Flips one bit in a stored log entry. The next open detects the corruption.</summary>
-    public void Rot()
+    public void Corrupt()
     {
         if (_entries.IsEmpty)
         {
             return;
         }
 
-        IsRotten = true;
+        IsCorrupted = true;
         var index = random.Next(_entries.Count);
         var bytes = _entries[index].Change.ToArray();
         bytes[random.Next(bytes.Length)] ^= 4;
@@ -88,7 +88,7 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
     }
 
     /// <summary>Returns what opening the store would find, without changing anything.</summary>
-    public LogOpening Look()
+    public LogOpening Peek()
     {
         var broken = ReplicaLog.FirstBroken(_snapshot?.Hash ?? LogHash.Zero, _snapshot?.Index ?? 0, _entries);
         return broken is { } first
@@ -105,14 +105,14 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
         }
 
         _isOpen = true;
-        var opening = Look();
+        var opening = Peek();
         if (opening is LogOpening.Damaged)
         {
             // Like the production store, discard the damaged log and start with an empty one.
             (_snapshot, _entries) = (null, []);
             Meta = LogMeta.Empty;
-            IsRotten = false;
-            Mirror?.Forget();
+            IsCorrupted = false;
+            Mirror?.Reset();
             OnStored?.Invoke(Meta, null);
         }
 
@@ -162,7 +162,7 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
             throw new IOException(reason);
         }
 
-        _onItsWay = () =>
+        _pendingWrite = () =>
         {
             var before = Meta;
             write();
@@ -173,8 +173,8 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
         await scheduler.Delay(LongestSync * random.NextDouble());
         if (boot == _boot)
         {
-            _onItsWay?.Invoke();
-            _onItsWay = null;
+            _pendingWrite?.Invoke();
+            _pendingWrite = null;
             _mirrored = null;
             Mirror?.Write(mirrored);
         }

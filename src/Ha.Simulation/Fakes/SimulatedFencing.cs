@@ -22,7 +22,7 @@ internal sealed class SimulatedFencing(
         var cutsAllTheSame = random.Next(3) == 0 && !now.IsDead;
         await scheduler.Delay(TimeSpan.FromMilliseconds(50 + random.Next(100)) + now.Delay);
         var isGone = cancel.IsCancellationRequested;
-        if (isCut && (!isGone || now.IsStubborn) && (!fails || cutsAllTheSame))
+        if (isCut && (!isGone || now.IgnoresCancellation) && (!fails || cutsAllTheSame))
         {
             power.Cut(host, request);
         }

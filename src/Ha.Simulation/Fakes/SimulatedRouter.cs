@@ -15,7 +15,7 @@ internal sealed class SimulatedRouter
 {
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(2.5);
     private static readonly TimeSpan s_heartbeat = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan s_round = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan s_reconcileInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_forming = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(10);
 
@@ -40,12 +40,12 @@ internal sealed class SimulatedRouter
     {
         (_all, Host, _router, _settings) = (all, host, router, settings);
         _boot = host.Truth.Boots;
-        _program = host.Program;
+        _program = host.Incarnation;
         _movedAt = _activeAt = all.Now;
-        Do(VirtualRouterEvent.Start(all.AddressOf(host), isLinkUp: true));
-        Do(VirtualRouterEvent.Of(VirtualRouterEventKind.BoundChanged));
-        Beat();
-        Care();
+        Step(VirtualRouterEvent.Start(all.AddressOf(host), isLinkUp: true));
+        Step(VirtualRouterEvent.Of(VirtualRouterEventKind.BoundChanged));
+        RenewLease();
+        ReconcileLoop();
     }
 
     public SimulatedHost Host { get; }
@@ -58,18 +58,18 @@ internal sealed class SimulatedRouter
 
     /// <summary>True if the process is running: it has not been stopped, and the host has not lost power since it
     /// started.</summary>
-    public bool IsThere => !IsEnded && Host.Truth.IsPowered && Host.Truth.Boots == _boot;
+    public bool IsAlive => !IsEnded && Host.Truth.IsPowered && Host.Truth.Boots == _boot;
 
     public bool IsEnded { get; private set; }
 
     /// <summary>True if the virtual IP is installed and its lease has not expired, so clients reach this
     /// host.</summary>
-    public bool Holds => IsThere && _isInstalled && _all.Now - _movedAt < s_lease;
+    public bool HoldsAddress => IsAlive && _isInstalled && _all.Now - _movedAt < s_lease;
 
     /// <summary>Stops the process. An active router first sends an advertisement with priority 0.</summary>
     public void End()
     {
-        Do(VirtualRouterEvent.Stop(resigns: true));
+        Step(VirtualRouterEvent.Stop(resigns: true));
         IsEnded = true;
     }
 
@@ -77,29 +77,29 @@ internal sealed class SimulatedRouter
     public void Grant(ulong epoch)
     {
         (_epoch, _renewedAt, _isReported) = (epoch, _all.Now, true);
-        Do(VirtualRouterEvent.Granted(epoch, Nanoseconds(_all.Now + _router.GrantLength)));
+        Step(VirtualRouterEvent.Granted(epoch, Nanoseconds(_all.Now + _router.GrantLength)));
     }
 
     /// <summary>Applies a promote or demote from the scheduler and discards any grant.</summary>
     public void Order(VirtualRouterEventKind kind)
     {
         _epoch = 0;
-        Do(VirtualRouterEvent.Of(kind));
+        Step(VirtualRouterEvent.Of(kind));
         _isReported = true;
     }
 
     /// <summary>Handles an advertisement from another host.</summary>
-    public void Hear(in VrrpAdvert advert, VrrpAddress from)
+    public void OnAdvert(in VrrpAdvert advert, VrrpAddress from)
     {
-        if (IsThere && !_all.IsStill(Host))
+        if (IsAlive && !_all.IsFrozen(Host))
         {
-            Do(VirtualRouterEvent.AdvertReceived(advert, from, Nanoseconds(_all.Now), isFromMember: true));
+            Step(VirtualRouterEvent.AdvertReceived(advert, from, Nanoseconds(_all.Now), isFromMember: true));
         }
     }
 
-    private void Do(VirtualRouterEvent happened)
+    private void Step(VirtualRouterEvent happened)
     {
-        if (!IsThere)
+        if (!IsAlive)
         {
             return;
         }
@@ -126,7 +126,7 @@ internal sealed class SimulatedRouter
                 _isInstalled = false;
                 break;
             case VirtualRouterEffectKind.SendAdvert:
-                _all.Carry(this, new VrrpAdvert
+                _all.Multicast(this, new VrrpAdvert
                 {
                     Version = _settings.Version,
                     Vrid = _settings.Vrid,
@@ -136,7 +136,7 @@ internal sealed class SimulatedRouter
                 break;
             case VirtualRouterEffectKind.Became:
                 _isReported = false;
-                _all.Tell(Host.Name, $"{Id} is {effect.To}: {effect.Cause}");
+                _all.Record(Host.Name, $"{Id} is {effect.To}: {effect.Cause}");
                 break;
         }
     }
@@ -154,70 +154,70 @@ internal sealed class SimulatedRouter
     // Timers do not fire on a frozen host, so check again later.
     private void Expire(long token)
     {
-        if (token != _token || !IsThere)
+        if (token != _token || !IsAlive)
         {
             return;
         }
 
-        if (_all.IsStill(Host))
+        if (_all.IsFrozen(Host))
         {
             _all.After(s_heartbeat, () => Expire(token));
             return;
         }
 
-        Do(VirtualRouterEvent.TimerExpired);
+        Step(VirtualRouterEvent.TimerExpired);
     }
 
     // Renews the address lease in the kernel for as long as the process is running.
-    private void Beat()
+    private void RenewLease()
     {
-        if (!IsThere)
+        if (!IsAlive)
         {
             return;
         }
 
-        if (!_all.IsStill(Host) && (_all.Now - _movedAt < s_lease || !_isInstalled))
+        if (!_all.IsFrozen(Host) && (_all.Now - _movedAt < s_lease || !_isInstalled))
         {
             _movedAt = _all.Now;
         }
-        else if (!_all.IsStill(Host))
+        else if (!_all.IsFrozen(Host))
         {
             // The host was frozen for longer than the lease. Let the state machine handle its expired timers before
             // renewing.
-            Do(VirtualRouterEvent.TimerExpired);
+            Step(VirtualRouterEvent.TimerExpired);
             _movedAt = _all.Now;
         }
 
-        _all.After(s_heartbeat, Beat);
+        _all.After(s_heartbeat, RenewLease);
     }
 
-    private void Care()
+    private void ReconcileLoop()
     {
-        if (!IsThere)
+        if (!IsAlive)
         {
             return;
         }
 
-        if (Host is { View: { } view, Running.IsPaused: false } && !_all.IsStill(Host))
+        if (Host is { View: { } view, Daemon.IsPaused: false } && !_all.IsFrozen(Host))
         {
-            Round(view);
+            Reconcile(view);
         }
 
-        _all.After(s_round, Care);
+        _all.After(s_reconcileInterval, ReconcileLoop);
     }
 
-    private void Round(ReplicaView view)
+    private void Reconcile(ReplicaView view)
     {
-        if (_program != Host.Program)
+        if (_program != Host.Incarnation)
         {
             // A restarted daemon adopts the running process, including its grant.
-            (_program, _isUnderWay, _activeAt) = (Host.Program, false, _all.Now);
+            (_program, _isUnderWay, _activeAt) = (Host.Incarnation, false, _all.Now);
             _epoch = IsFenced && IsActive ? _state.Epoch : 0;
             _isReported = IsActive;
         }
 
         _activeAt = view.IsActive ? _all.Now : _activeAt;
-        var wish = RouterWish.Of(new RouterScene
+        var wish = RouterTarget.Of(new RouterInputs
         {
             Router = _router,
             HasQuorum = view.IsActive
@@ -230,13 +230,13 @@ internal sealed class SimulatedRouter
         if (_state.HasQuorum != wish.HasQuorum)
         {
             _epoch = wish.HasQuorum ? _epoch : 0;
-            Do(VirtualRouterEvent.Of(VirtualRouterEventKind.QuorumChanged, wish.HasQuorum));
+            Step(VirtualRouterEvent.Of(VirtualRouterEventKind.QuorumChanged, wish.HasQuorum));
         }
 
         if (wish.RenewsGrant && _epoch > 0 && _all.Now - _renewedAt >= _router.GrantLength / 3)
         {
             _renewedAt = _all.Now;
-            Do(VirtualRouterEvent.Granted(_epoch, Nanoseconds(_all.Now + _router.GrantLength)));
+            Step(VirtualRouterEvent.Granted(_epoch, Nanoseconds(_all.Now + _router.GrantLength)));
         }
 
         if (view.IsActive && !_isUnderWay)
@@ -245,14 +245,14 @@ internal sealed class SimulatedRouter
         }
     }
 
-    private void Report(ReplicaView view, RouterWish wish)
+    private void Report(ReplicaView view, RouterTarget wish)
     {
         var known = view.Cib.Status.Find(Host.Name)?.Attributes.SelectMany(set => set.Values)
-            .FirstOrDefault(pair => pair.Name == RouterWish.ScoreName(Id)).Value;
+            .FirstOrDefault(pair => pair.Name == RouterTarget.ScoreName(Id)).Value;
         var score = wish.Score?.ToString(CultureInfo.InvariantCulture);
         if (known != score)
         {
-            Propose(new CibChange.SetAttribute(Host.Name, RouterWish.ScoreName(Id), score, IsPermanent: false, ""), null);
+            Propose(new CibChange.SetAttribute(Host.Name, RouterTarget.ScoreName(Id), score, IsPermanent: false, ""), null);
         }
         else if (IsActive && !_isReported && !IsFenced)
         {

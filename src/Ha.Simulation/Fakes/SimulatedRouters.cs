@@ -28,16 +28,16 @@ internal sealed class SimulatedRouters(SimulatedCluster cluster)
 
     /// <summary>Returns the hosts that currently hold the router's address.</summary>
     public IReadOnlyList<string> Holders(string id) =>
-        [.. _routers.Where(router => router.Id == id && router.Holds).Select(router => router.Host.Name)];
+        [.. _routers.Where(router => router.Id == id && router.HoldsAddress).Select(router => router.Host.Name)];
 
     /// <summary>Returns the running router process for a resource on a host, or null.</summary>
     public SimulatedRouter? Find(SimulatedHost host, string id) =>
-        _routers.Find(router => router.Host == host && router.Id == id && router.IsThere);
+        _routers.Find(router => router.Host == host && router.Id == id && router.IsAlive);
 
     /// <summary>Starts a router process on a host.</summary>
     public void Start(SimulatedHost host, string id, ValueMap<string> parameters)
     {
-        _routers.RemoveAll(router => !router.IsThere);
+        _routers.RemoveAll(router => !router.IsAlive);
         var (cluster, mistakes) = VirtualRouterParameters.Read(id, parameters);
         Must.Hold(mistakes.IsEmpty);
         var address = VrrpAddress.Of(IPAddress.Parse(cluster!.Router.Addresses[0].Text.Split('/')[0]));
@@ -48,7 +48,7 @@ internal sealed class SimulatedRouters(SimulatedCluster cluster)
             Interface = "eth0",
             Addresses = [new VirtualAddress(address, 24, "", IsAdvertised: true)],
             Advertised = [address],
-            Priority = (byte)(RouterWish.BasePriority - host.Number),
+            Priority = (byte)(RouterTarget.BasePriority - host.Number),
             IntervalNs = cluster.Router.Interval.Ticks * 100,
             Preempt = false,
             Class = cluster.Class == "fenced" ? VipClass.Fenced : VipClass.Free,
@@ -58,23 +58,23 @@ internal sealed class SimulatedRouters(SimulatedCluster cluster)
     public VrrpAddress AddressOf(SimulatedHost host) =>
         VrrpAddress.Of(IPAddress.Parse(string.Create(CultureInfo.InvariantCulture, $"10.0.0.{host.Number}")));
 
-    public bool IsStill(SimulatedHost host) => cluster.Network.IsStill(host.Number);
+    public bool IsFrozen(SimulatedHost host) => cluster.Network.IsFrozen(host.Number);
 
     public void After(TimeSpan delay, Action act) => cluster.Scheduler.After(delay, act);
 
-    public void Tell(string host, string text) => cluster.Tell(host, text);
+    public void Record(string host, string text) => cluster.Record(host, text);
 
     public long NextNumber() => ++_number;
 
     /// <summary>Delivers an advertisement to every reachable peer of the same virtual router.</summary>
-    public void Carry(SimulatedRouter from, VrrpAdvert advert)
+    public void Multicast(SimulatedRouter from, VrrpAdvert advert)
     {
         var source = AddressOf(from.Host);
-        foreach (var other in _routers.Where(other => other != from && other.Id == from.Id && other.IsThere).ToList())
+        foreach (var other in _routers.Where(other => other != from && other.Id == from.Id && other.IsAlive).ToList())
         {
-            if (cluster.Network.Hears(other.Host.Number, from.Host.Number))
+            if (cluster.Network.CanReceive(other.Host.Number, from.Host.Number))
             {
-                After(s_flight, () => other.Hear(advert, source));
+                After(s_flight, () => other.OnAdvert(advert, source));
             }
         }
     }
@@ -91,7 +91,7 @@ internal sealed class SimulatedRouters(SimulatedCluster cluster)
     }
 
     public void Propose(SimulatedHost host, CibChange change, TimeSpan deadline, Action<bool> answered) =>
-        cluster.Ask(host, new ReplicaMessage.Propose(
-            $"{host.Name}-{host.Program}-router-{NextNumber()}", host.Name, change, deadline),
+        cluster.Submit(host, new ReplicaMessage.Propose(
+            $"{host.Name}-{host.Incarnation}-router-{NextNumber()}", host.Name, change, deadline),
             outcome => answered(outcome is ChangeOutcome.Ok));
 }

@@ -16,12 +16,12 @@ internal sealed class SimulatedWatchdog(SimulatedScheduler scheduler, TimeSpan t
     /// <summary>Opens the device, which starts the countdown.</summary>
     public (IWatchdog Device, TimeSpan Timeout) Open()
     {
-        Pat();
+        Feed();
         return (this, timeout);
     }
 
     /// <inheritdoc/>
-    public void Pat()
+    public void Feed()
     {
         var pat = ++_pats;
         scheduler.After(timeout, () =>
@@ -40,11 +40,11 @@ internal sealed class SimulatedWatchdog(SimulatedScheduler scheduler, TimeSpan t
     public void LosePower() => (_pats, _record) = (_pats + 1, null);
 
     /// <inheritdoc/>
-    public WatchdogLegacy? Read() => _record is { } left
-        ? new WatchdogLegacy(left.Promise, scheduler.Now - left.HeardAt) : null;
+    public SavedWatchdogState? Read() => _record is { } left
+        ? new SavedWatchdogState(left.Promise, scheduler.Now - left.HeardAt) : null;
 
     /// <inheritdoc/>
-    public bool Write(WatchdogLegacy? legacy)
+    public bool Write(SavedWatchdogState? legacy)
     {
         _record = legacy is null ? null : (legacy.Promise, scheduler.Now - legacy.SinceHeard);
         return true;

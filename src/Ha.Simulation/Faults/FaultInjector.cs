@@ -16,7 +16,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
 
     /// <summary>The faults that fire on cluster events. The owner must register this object as an observer of the
     /// cluster.</summary>
-    public Ambushes Ambushes => field ??= new Ambushes(cluster, Strike);
+    public TriggeredFaults Ambushes => field ??= new TriggeredFaults(cluster, Apply);
 
     /// <summary>The number of faults injected so far.</summary>
     public int Injected { get; private set; }
@@ -25,16 +25,16 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
     {
         Injected++;
         var host = cluster.Hosts.ElementAt(fault.Node - 1);
-        cluster.Tell("", $"{fault.Kind} {host.Name}{(fault.Amount != 0 ? $" {fault.Amount}" : "")}");
-        cluster.Each(witness => witness.FaultInjected(fault));
-        Strike(fault);
+        cluster.Record("", $"{fault.Kind} {host.Name}{(fault.Amount != 0 ? $" {fault.Amount}" : "")}");
+        cluster.NotifyWitnesses(witness => witness.FaultInjected(fault));
+        Apply(fault);
     }
 
     /// <summary>Ends all faults: restores power, network, engines, disks, clocks, resource agents and fence
     /// devices.</summary>
     public void Heal()
     {
-        cluster.Tell("", "all faults end");
+        cluster.Record("", "all faults end");
         Ambushes.Clear();
         cluster.FencingFaults = FencingFaults.None;
         foreach (var host in cluster.Hosts.ToList())
@@ -43,7 +43,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
             host.Disk.Failure = "";
             host.Disk.FailsOnce = false;
             host.Disk.LongestSync = TimeSpan.FromMilliseconds(4);
-            host.Truth.Lied.ToList().ForEach(host.Truth.Stop);
+            host.Truth.FalselyStopped.ToList().ForEach(host.Truth.Stop);
             cluster.JumpClock(host.Name, -host.WallClockJump);
             cluster.Resume(host.Name);
         }
@@ -55,17 +55,17 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
         }
     }
 
-    private void Strike(Fault fault)
+    private void Apply(Fault fault)
     {
         var host = cluster.Hosts.ElementAt(fault.Node - 1);
         var random = new Random(fault.Salt);
-        if (!Break(fault, host, random))
+        if (!TryApplyHostOrNetworkFault(fault, host, random))
         {
-            Ask(fault, host, random);
+            ApplyAdminRequest(fault, host, random);
         }
     }
 
-    private bool Break(Fault fault, SimulatedHost host, Random random)
+    private bool TryApplyHostOrNetworkFault(Fault fault, SimulatedHost host, Random random)
     {
         var name = host.Name;
         var length = TimeSpan.FromMilliseconds(fault.Amount);
@@ -76,7 +76,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
                 cluster.PowerOff(name);
                 if (fault.Amount > 0)
                 {
-                    After(length, () => OnAgain(host, boots));
+                    After(length, () => BootIfStillOff(host, boots));
                 }
 
                 return true;
@@ -84,8 +84,8 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
                 cluster.Boot(name);
                 return true;
             case FaultKind.ProgramKill:
-                cluster.KillProgram(name);
-                After(length, () => cluster.StartProgram(name));
+                cluster.KillDaemon(name);
+                After(length, () => cluster.StartDaemon(name));
                 return true;
             case FaultKind.Leave or FaultKind.Restart:
                 cluster.Leave(name, fault.Kind == FaultKind.Restart, length);
@@ -114,29 +114,29 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
                 After(length, () => StartEngine(host));
                 return true;
             case FaultKind.Ambush or FaultKind.AmbushResult or FaultKind.AmbushTurn or FaultKind.AmbushFailure:
-                Ambushes.Set(fault);
+                Ambushes.Arm(fault);
                 return true;
             case FaultKind.Skip when fault.Amount > 0:
                 foreach (var other in cluster.Hosts.Where(other => other != host))
                 {
-                    cluster.Network.Skip(host.Number, other.Number, 1 + random.Next(fault.Amount));
+                    cluster.Network.DropMessages(host.Number, other.Number, 1 + random.Next(fault.Amount));
                 }
 
                 return true;
             case FaultKind.Skip:
-                cluster.Network.Skip(
+                cluster.Network.DropMessages(
                     host.Number, cluster.Hosts.ElementAt(random.Next(cluster.Hosts.Count())).Number,
                         1 + random.Next(2));
                 return true;
             case FaultKind.Clog:
-                cluster.Network.Clog(host.Number, length);
+                cluster.Network.Congest(host.Number, length);
                 return true;
             default:
-                return Damage(fault, host, random, length);
+                return TryApplyComponentFault(fault, host, random, length);
         }
     }
 
-    private bool Damage(Fault fault, SimulatedHost host, Random random, TimeSpan length)
+    private bool TryApplyComponentFault(Fault fault, SimulatedHost host, Random random, TimeSpan length)
     {
         switch (fault.Kind)
         {
@@ -150,23 +150,24 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
             case FaultKind.DiskSlow:
                 host.Disk.LongestSync = length;
                 return true;
-            case FaultKind.BitRot when MayRot(host):
+            case FaultKind.BitRot when CanCorruptSafely(host):
                 cluster.PowerOff(host.Name);
-                host.Disk.Rot();
+                host.Disk.Corrupt();
                 var boots = host.Truth.Boots;
-                After(TimeSpan.FromSeconds(2), () => OnAgain(host, boots));
+                After(TimeSpan.FromSeconds(2), () => BootIfStillOff(host, boots));
                 return true;
             case FaultKind.Alter when cluster.Hosts.Count() < 3:
                 return true; // With two nodes, no majority can decide which state is correct.
             case FaultKind.Alter:
                 cluster.IsAltered = true;
-                cluster.Network.Alter(cluster.Hosts.Last().Number);
+                cluster.Network.CorruptNextEntry(cluster.Hosts.Last().Number);
                 return true;
             case FaultKind.AgentTrouble:
-                host.AgentFaults = TroubleOf(random);
+                host.AgentFaults = RandomAgentFaults(random);
                 return true;
             case FaultKind.MonitorsSlow:
-                cluster.Hosts.ToList().ForEach(each => each.AgentFaults = new AgentFaults { LongestMonitor = length });
+                cluster.Hosts.ToList().ForEach(
+                    each => each.AgentFaults = new AgentFaults { MaxMonitorDuration = length });
                 return true;
             case FaultKind.StopsFail:
                 cluster.Hosts.ToList().ForEach(each => each.AgentFaults = new AgentFaults { StopFailPercent = 100 });
@@ -188,7 +189,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
                     FailPercent = random.Next(4) switch { 0 => 100, 1 => random.Next(101), _ => 0 },
                     Delay = TimeSpan.FromSeconds(random.Next(2) == 0 ? random.Next(30) : 0),
                     LateReport = TimeSpan.FromSeconds(random.Next(2) == 0 ? random.Next(20) : 0),
-                    IsStubborn = random.Next(3) == 0,
+                    IgnoresCancellation = random.Next(3) == 0,
                 };
                 return true;
             case FaultKind.FencingWell:
@@ -199,7 +200,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
         }
     }
 
-    private void Ask(Fault fault, SimulatedHost host, Random random)
+    private void ApplyAdminRequest(Fault fault, SimulatedHost host, Random random)
     {
         var name = host.Name;
         var resource = s_resources[random.Next(s_resources.Length)];
@@ -233,7 +234,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
                 Propose(name, new CibChange.SetProperty("maintenance-mode", random.Next(2) == 0 ? "true" : null, ""));
                 break;
             case FaultKind.TakeBack:
-                foreach (var change in TakenBack())
+                foreach (var change in UndoChanges())
                 {
                     Propose(name, change);
                 }
@@ -268,7 +269,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
 
     /// <summary>Returns the changes that undo maintenance mode, drains and target roles, so that all resources should
     /// run again.</summary>
-    public IEnumerable<CibChange> TakenBack() =>
+    public IEnumerable<CibChange> UndoChanges() =>
     [
         new CibChange.SetProperty("maintenance-mode", null, ""),
         .. cluster.Hosts.Select(host => new CibChange.SetAttribute(host.Name, "standby", null, true, "")),
@@ -289,7 +290,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
 
     private long Seconds => cluster.Scheduler.WallClock.ToUnixTimeSeconds();
 
-    private static AgentFaults TroubleOf(Random random)
+    private static AgentFaults RandomAgentFaults(Random random)
     {
         int Some(int most) => random.Next(2) == 0 ? 0 : random.Next(most);
         return new AgentFaults
@@ -297,10 +298,10 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
             StartFailPercent = Some(60),
             StopFailPercent = Some(20),
             HangPercent = Some(15),
-            IllPerMille = Some(100),
-            LiePercent = random.Next(8) == 0 ? random.Next(20) : 0,
-            HollowPercent = Some(15),
-            Longest = TimeSpan.FromMilliseconds(random.Next(3) == 0 ? 8000 : 200),
+            MonitorFailPerMille = Some(100),
+            FalseStopPercent = random.Next(8) == 0 ? random.Next(20) : 0,
+            FalseStartPercent = Some(15),
+            MaxDuration = TimeSpan.FromMilliseconds(random.Next(3) == 0 ? 8000 : 200),
         };
     }
 
@@ -314,7 +315,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
 
     private void After(TimeSpan length, Action action) => cluster.Scheduler.After(length, action);
 
-    private void OnAgain(SimulatedHost host, int boots)
+    private void BootIfStillOff(SimulatedHost host, int boots)
     {
         if (host.Truth.Boots == boots && !host.Truth.IsPowered)
         {
@@ -332,17 +333,17 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
 
     // Returns true if this disk can be corrupted without losing acknowledged changes, which survive as long as a
     // majority of the disks hold them.
-    private bool MayRot(SimulatedHost host)
+    private bool CanCorruptSafely(SimulatedHost host)
     {
         var log = cluster.Witnesses.OfType<LogWitness>().First();
-        var whole = cluster.Hosts.Count(other => other != host && !other.Disk.IsRotten
+        var whole = cluster.Hosts.Count(other => other != host && !other.Disk.IsCorrupted
             && other.Disk.Meta.LogEpoch >= log.LastEpoch && other.Disk.LastIndex >= log.AcknowledgedIndex);
 
         // The first lost disk is also safe: its node has no vote, so every majority of the other nodes includes one
         // with the complete log. This requires an odd node count, because with an even count half of the nodes can form
         // an epoch by fencing the rest.
         var isFirst = cluster.Hosts.All(other => other == host
-            || (!other.Disk.IsRotten && other.Disk.Meta.LogEpoch > 0));
+            || (!other.Disk.IsCorrupted && other.Disk.Meta.LogEpoch > 0));
         return whole > cluster.Hosts.Count() / 2
             || (whole > 0 && isFirst && cluster.Hosts.Count() % 2 == 1);
     }

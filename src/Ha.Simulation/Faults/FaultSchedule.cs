@@ -11,7 +11,7 @@ public static class FaultSchedule
     public const int FirstBriefSeed = 10_000;
 
     // Nodes are isolated, boot alone and lose their engine while they wait for fencing that keeps failing.
-    private static readonly FaultKind[] s_lonely =
+    private static readonly FaultKind[] s_isolation =
     [
         FaultKind.Split, FaultKind.Split, FaultKind.Unsplit, FaultKind.EngineCrash, FaultKind.PowerLoss,
         FaultKind.PowerOn, FaultKind.ProgramKill, FaultKind.FencingTrouble, FaultKind.FencingTrouble,
@@ -41,7 +41,7 @@ public static class FaultSchedule
     ];
 
     // Administrators intervene while daemons are down.
-    private static readonly FaultKind[] s_hands =
+    private static readonly FaultKind[] s_adminActions =
     [
         FaultKind.ProgramKill, FaultKind.ProgramKill, FaultKind.ProgramKill, FaultKind.Cleanup, FaultKind.Cleanup,
         FaultKind.Cleanup, FaultKind.Cleanup, FaultKind.Move, FaultKind.Drain, FaultKind.FenceNode,
@@ -64,8 +64,8 @@ public static class FaultSchedule
     {
         // These remainders are chosen so that no seed that is pinned in a regression test gets one of the special
         // schedules.
-        var all = seed % 13 is 7 or 9 && hosts > 1 ? Coincidences.Of(streams.Of("scripts"), hosts, hasStore)
-            : IsOfDepartures(seed) ? DepartureSchedule.Of(streams.Of("departures"), hosts)
+        var all = seed % 13 is 7 or 9 && hosts > 1 ? RareSchedules.Of(streams.Of("scripts"), hosts, hasStore)
+            : IsShutdownSeed(seed) ? ShutdownSchedule.Of(streams.Of("departures"), hosts)
             : Of(streams.Of("faults"), hosts);
         if (seed < FirstBriefSeed)
         {
@@ -77,7 +77,7 @@ public static class FaultSchedule
     }
 
     /// <summary>Returns true if the seed's schedule consists of clean shutdowns and restarts.</summary>
-    public static bool IsOfDepartures(int seed) => seed >= FirstBriefSeed && seed % 13 is 1 or 5 or 8;
+    public static bool IsShutdownSeed(int seed) => seed >= FirstBriefSeed && seed % 13 is 1 or 5 or 8;
 
     private static ValueList<Fault> Of(Random random, int hosts)
     {
@@ -103,11 +103,11 @@ public static class FaultSchedule
                 2 when hosts > 2 => OneOf(random, hosts, s_stalls),
                 3 when hosts > 2 => OneOf(random, hosts, s_losses),
                 4 => OneOf(random, hosts, s_clocks),
-                5 => OneOf(random, hosts, s_hands),
+                5 => OneOf(random, hosts, s_adminActions),
                 6 => OneOf(random, hosts, s_returns),
                 7 when hosts > 2 => FaultScripts.Relay(random, hosts),
                 8 when hosts > 2 => FaultScripts.Stall(random, hosts),
-                _ => OneOf(random, hosts, s_lonely),
+                _ => OneOf(random, hosts, s_isolation),
             };
         }
 

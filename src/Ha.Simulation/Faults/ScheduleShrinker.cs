@@ -7,7 +7,7 @@ namespace Ha.Simulation.Faults;
 public static class ScheduleShrinker
 {
     /// <summary>The maximum number of runs in one search; more runs rarely shorten the schedule further.</summary>
-    public const int MostRuns = 200;
+    public const int MaxRuns = 200;
 
     /// <summary>Returns the shortest failing schedule found.</summary>
     /// <param name="faults">The schedule of the failed run.</param>
@@ -16,10 +16,10 @@ public static class ScheduleShrinker
     {
         var kept = faults;
         var size = Math.Max(1, kept.Count / 2);
-        for (var runs = 0; runs < MostRuns;)
+        for (var runs = 0; runs < MaxRuns;)
         {
             var before = kept.Count;
-            for (var start = 0; start < kept.Count && runs < MostRuns;)
+            for (var start = 0; start < kept.Count && runs < MaxRuns;)
             {
                 var fewer = kept.Where((_, index) => index < start || index >= start + size).ToValueList();
                 runs++;

@@ -7,16 +7,16 @@ namespace Ha.Simulation.Invariants;
 /// their deadline (L3).</summary>
 internal sealed class AnswerWitness(SimulatedCluster cluster) : Witness(cluster)
 {
-    private readonly Dictionary<string, Question> _questions = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, PendingRequest> _questions = new(StringComparer.Ordinal);
     private readonly HashSet<string> _effective = new(StringComparer.Ordinal);
 
     // The highest acknowledged log index at the time of each reply. Both values only increase along the list.
     private readonly List<(TimeSpan At, long Index)> _answers = [];
 
-    public override void Asked(SimulatedHost host, string requestId, CibChange change, TimeSpan deadline) =>
-        _questions.TryAdd(requestId, new Question(host, host.Program, Now, deadline));
+    public override void ChangeSubmitted(SimulatedHost host, string requestId, CibChange change, TimeSpan deadline) =>
+        _questions.TryAdd(requestId, new PendingRequest(host, host.Incarnation, Now, deadline));
 
-    public override void Answered(SimulatedHost host, string requestId, ChangeOutcome outcome)
+    public override void ChangeAnswered(SimulatedHost host, string requestId, ChangeOutcome outcome)
     {
         var question = _questions[requestId];
         if (question.Outcome is not null)
@@ -42,7 +42,7 @@ internal sealed class AnswerWitness(SimulatedCluster cluster) : Witness(cluster)
         }
     }
 
-    public override void Moved(SimulatedHost host, ReplicaView? before, ReplicaEvent.Moved moved)
+    public override void ViewChanged(SimulatedHost host, ReplicaView? before, ReplicaEvent.StateChanged moved)
     {
         foreach (var change in moved.Changes)
         {
@@ -61,7 +61,7 @@ internal sealed class AnswerWitness(SimulatedCluster cluster) : Witness(cluster)
     {
         foreach (var (id, question) in _questions)
         {
-            if (question.Outcome is null && question.Host.Program == question.Program
+            if (question.Outcome is null && question.Host.Incarnation == question.Program
                 && Now > question.AskedAt + question.Deadline + TimeSpan.FromSeconds(1))
             {
                 Violate("L3", $"{id} was asked at {question.AskedAt.TotalSeconds:0.0} s and never answered");
@@ -71,7 +71,7 @@ internal sealed class AnswerWitness(SimulatedCluster cluster) : Witness(cluster)
 
     // The log orders all writes. That order is linearizable if every write that was acknowledged before this request
     // was made has a lower log index.
-    private void CheckOrder(string requestId, Question question, ChangeOutcome.Ok ok)
+    private void CheckOrder(string requestId, PendingRequest question, ChangeOutcome.Ok ok)
     {
         var earlier = 0L;
         for (var last = _answers.Count - 1; last >= 0 && earlier == 0; last--)
@@ -87,7 +87,7 @@ internal sealed class AnswerWitness(SimulatedCluster cluster) : Witness(cluster)
         _answers.Add((Now, Math.Max(ok.Index, _answers.Count == 0 ? 0 : _answers[^1].Index)));
     }
 
-    private sealed class Question(SimulatedHost host, int program, TimeSpan askedAt, TimeSpan deadline)
+    private sealed class PendingRequest(SimulatedHost host, int program, TimeSpan askedAt, TimeSpan deadline)
     {
         public SimulatedHost Host => host;
 

@@ -17,13 +17,13 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
     private readonly Dictionary<(string Host, string Resource), (int Program, string Action)> _running = [];
     private readonly Dictionary<string, (string Node, string Resource)> _keys = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _counted = new(StringComparer.Ordinal);
-    private readonly HashSet<(string, string, string, int, bool, long)> _said = [];
+    private readonly HashSet<(string, string, string, int, bool, long)> _agentResults = [];
     private Configuration? _noted;
     private readonly Dictionary<string, TimeSpan> _unmanagedSince = new(StringComparer.Ordinal);
 
-    public override void ProgramStarted(SimulatedHost host) => _intents[host.Name] = [];
+    public override void DaemonStarted(SimulatedHost host) => _intents[host.Name] = [];
 
-    public override void ProgramEnded(SimulatedHost host)
+    public override void DaemonEnded(SimulatedHost host)
     {
         foreach (var key in _running.Keys.Where(key => key.Host == host.Name).ToList())
         {
@@ -31,7 +31,7 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
         }
     }
 
-    public override void Moved(SimulatedHost host, ReplicaView? before, ReplicaEvent.Moved moved)
+    public override void ViewChanged(SimulatedHost host, ReplicaView? before, ReplicaEvent.StateChanged moved)
     {
         NoteUnmanaged(moved.View.Cib);
         foreach (var change in moved.Changes.Where(change => change.Refusal.Length == 0))
@@ -61,33 +61,33 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
     public override void AgentBegins(SimulatedHost host, AgentRequest request)
     {
         var key = (host.Name, request.ResourceId);
-        if (_running.TryGetValue(key, out var other) && other.Program == host.Program)
+        if (_running.TryGetValue(key, out var other) && other.Program == host.Incarnation)
         {
             Violate("S15", $"{request.Action} of {request.ResourceId} begins on {host.Name} during its {other.Action}");
         }
 
-        _running[key] = (host.Program, request.Action);
+        _running[key] = (host.Incarnation, request.Action);
         if (request.Action is OperationName.Stop or OperationName.Demote or OperationName.Monitor or OperationName.Notify or "meta-data" or "validate-all")
         {
-            CheckHandsOff(host, request);
+            CheckUnmanaged(host, request);
             return;
         }
 
         CheckIntent(host, request);
-        CheckHandsOff(host, request);
+        CheckUnmanaged(host, request);
     }
 
     public override void AgentEnds(SimulatedHost host, AgentRequest request, AgentResult result)
     {
         var key = (host.Name, request.ResourceId);
-        if (_running.TryGetValue(key, out var running) && running.Program == host.Program)
+        if (_running.TryGetValue(key, out var running) && running.Program == host.Incarnation)
         {
             _running.Remove(key);
         }
 
         if (request.Interval == TimeSpan.Zero)
         {
-            _said.Add(Said(host.Name, request.ResourceId, request.Action, result.ExitCode,
+            _agentResults.Add(ResultKey(host.Name, request.ResourceId, request.Action, result.ExitCode,
                 result.Status is OperationStatus.Done or OperationStatus.Error, (long)result.Took.TotalMilliseconds));
         }
     }
@@ -120,14 +120,14 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
     {
         var entry = result.Entry;
         var isDone = entry.Status is OperationStatus.Done or OperationStatus.Error;
-        if (entry.Interval == TimeSpan.Zero && entry.Status != OperationStatus.Pending && !_said.Contains(
-            Said(result.Node, result.ResourceId, entry.Operation, entry.ExitCode, isDone, entry.ExecTimeMs)))
+        if (entry.Interval == TimeSpan.Zero && entry.Status != OperationStatus.Pending && !_agentResults.Contains(
+            ResultKey(result.Node, result.ResourceId, entry.Operation, entry.ExitCode, isDone, entry.ExecTimeMs)))
         {
             Violate("S16", $"the log says that {entry.Operation} of {result.ResourceId} on {result.Node} ended with {entry.Status} {entry.ExitCode}; no agent said so");
         }
     }
 
-    private static (string, string, string, int, bool, long) Said(
+    private static (string, string, string, int, bool, long) ResultKey(
         string host, string resource, string action, int code, bool isDone, long took) =>
         (host, resource, action, code, isDone, took);
 
@@ -154,7 +154,7 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
         }
     }
 
-    private void CheckHandsOff(SimulatedHost host, AgentRequest request)
+    private void CheckUnmanaged(SimulatedHost host, AgentRequest request)
     {
         if (request.Action != OperationName.Monitor && host.View is { IsActive: true }
             && _unmanagedSince.TryGetValue(request.ResourceId, out var since) && Now - since > s_planGrace
@@ -175,7 +175,7 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
         var all = IsSet(cib.Configuration.Properties, "maintenance-mode");
         foreach (var (owner, primitive) in cib.Configuration.Resources.SelectMany(Flatten))
         {
-            var isUnmanaged = all || Says(owner.Meta, "is-managed", "false") || Says(primitive.Meta, "is-managed", "false")
+            var isUnmanaged = all || HasValue(owner.Meta, "is-managed", "false") || HasValue(primitive.Meta, "is-managed", "false")
                 || IsSet(primitive.Meta, "maintenance") || IsSet(owner.Meta, "maintenance");
             if (!isUnmanaged)
             {
@@ -188,7 +188,8 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
         }
     }
 
-    private void CheckResult(long index, CibChange.RecordResult result, ReplicaView? before, ReplicaEvent.Moved moved)
+    private void CheckResult(
+        long index, CibChange.RecordResult result, ReplicaView? before, ReplicaEvent.StateChanged moved)
     {
         var key = result.Entry.TransitionKey;
         if (result.Entry.Interval == TimeSpan.Zero && !key.EndsWith("local", StringComparison.Ordinal)
@@ -223,9 +224,9 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
         _ => [],
     };
 
-    private static bool IsSet(ValueList<AttributeSet> sets, string name) => Says(sets, name, "true");
+    private static bool IsSet(ValueList<AttributeSet> sets, string name) => HasValue(sets, name, "true");
 
-    private static bool Says(ValueList<AttributeSet> sets, string name, string value) =>
+    private static bool HasValue(ValueList<AttributeSet> sets, string name, string value) =>
         sets.Any(set => set.Values.Any(pair => pair.Name == name && pair.Value == value));
 
     private sealed record Intent(string Resource, string Action, long Epoch);

@@ -22,13 +22,13 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
 
     // Whether each request began while devices ignore cancellation, and so complete a request even after the requesting
     // node has died.
-    private readonly Dictionary<(string By, string Target), bool> _isStubborn = [];
+    private readonly Dictionary<(string By, string Target), bool> _ignoresCancellation = [];
     private TimeSpan? _splitAt;
 
     /// <summary>The number of times that a fence device has cut a host's power.</summary>
     public int Kills { get; private set; }
 
-    public override void Moved(SimulatedHost host, ReplicaView? before, ReplicaEvent.Moved moved)
+    public override void ViewChanged(SimulatedHost host, ReplicaView? before, ReplicaEvent.StateChanged moved)
     {
         foreach (var change in moved.Changes.Where(change => change.Refusal.Length == 0))
         {
@@ -45,9 +45,9 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
             // With a single device there is no fencing delay, so the executing node must start at once unless it is
             // already fencing this target.
             if (record.Executor == host.Name && moved.View.IsActive && record.Target != host.Name
-                && !_inFlight.ContainsKey((host.Name, host.Program, record.Target)))
+                && !_inFlight.ContainsKey((host.Name, host.Incarnation, record.Target)))
             {
-                var program = host.Program;
+                var program = host.Incarnation;
                 _due[(host.Name, record.Target)] = Now;
                 Cluster.Scheduler.After(s_longestDispatch, () => CheckDispatch(host, program, record));
             }
@@ -57,7 +57,7 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
     public override void FencingBegins(SimulatedHost by, FenceRequest request)
     {
         _due.Remove((by.Name, request.Target));
-        _isStubborn[(by.Name, request.Target)] = Cluster.FencingFaults.IsStubborn;
+        _ignoresCancellation[(by.Name, request.Target)] = Cluster.FencingFaults.IgnoresCancellation;
         var isAsked = by.View is { } view && (
             view.Cib.Status.Fencing.Any(record =>
                 record.Target == request.Target && record.State == FencingState.Pending)
@@ -69,13 +69,13 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
 
         var asked = by.View is not { IsActive: true } ? null : by.View.Cib.Status.Fencing.FirstOrDefault(record =>
             record.Target == request.Target && record.State == FencingState.Pending && record.Executor == by.Name)?.Id;
-        if (asked is not null && _done.Contains((by.Name, by.Program, asked)))
+        if (asked is not null && _done.Contains((by.Name, by.Incarnation, asked)))
         {
             Violate("S6", $"{by.Name} fences {request.Target} again for {asked}, which it has carried out");
         }
 
         _asked[(by.Name, request.Target)] = asked;
-        var key = (by.Name, by.Program, request.Target);
+        var key = (by.Name, by.Incarnation, request.Target);
         if (!_inFlight.TryAdd(key, Now))
         {
             Violate("S6", $"{by.Name} fences {request.Target} twice at the same time");
@@ -97,7 +97,7 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
         _inFlight.Remove((by.Name, program, request.Target));
     }
 
-    public override void ProgramEnded(SimulatedHost host)
+    public override void DaemonEnded(SimulatedHost host)
     {
         foreach (var key in _inFlight.Keys.Where(key => key.By == host.Name).ToList())
         {
@@ -109,7 +109,7 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
     public override void PowerCut(string by, SimulatedHost target, FenceRequest request)
     {
         Kills++;
-        if (_splitAt is null || Cluster.Hosts.Count() != 2 || _isStubborn.GetValueOrDefault((by, target.Name)))
+        if (_splitAt is null || Cluster.Hosts.Count() != 2 || _ignoresCancellation.GetValueOrDefault((by, target.Name)))
         {
             return;
         }
@@ -130,8 +130,8 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
 
     private void CheckDispatch(SimulatedHost host, int program, FencingRecord record)
     {
-        var isStillWanted = host.Program == program
-            && host is { Running.IsPaused: false, View: { IsActive: true } view }
+        var isStillWanted = host.Incarnation == program
+            && host is { Daemon.IsPaused: false, View: { IsActive: true } view }
             && host.ChangedAt < Now - s_longestDispatch
             && view.Cib.Status.Fencing.Any(known => known.Id == record.Id && known.State == FencingState.Pending
                 && known.Executor == host.Name);

@@ -25,7 +25,7 @@ internal sealed class LogWitness(SimulatedCluster cluster) : Witness(cluster)
     /// <summary>The highest epoch that was active on any node.</summary>
     public long LastEpoch => _epochs.Count == 0 ? 0 : _epochs.Keys.Last();
 
-    public override void Moved(SimulatedHost host, ReplicaView? before, ReplicaEvent.Moved moved)
+    public override void ViewChanged(SimulatedHost host, ReplicaView? before, ReplicaEvent.StateChanged moved)
     {
         var view = moved.View;
         foreach (var change in moved.Changes)
@@ -58,7 +58,7 @@ internal sealed class LogWitness(SimulatedCluster cluster) : Witness(cluster)
         }
     }
 
-    public override void Answered(SimulatedHost host, string requestId, ChangeOutcome outcome)
+    public override void ChangeAnswered(SimulatedHost host, string requestId, ChangeOutcome outcome)
     {
         if (outcome is not ChangeOutcome.Ok ok)
         {
@@ -81,14 +81,14 @@ internal sealed class LogWitness(SimulatedCluster cluster) : Witness(cluster)
         _acknowledged.Add((requestId, ok.Epoch, ok.Index));
     }
 
-    public override void ProgramStarted(SimulatedHost host) => _commits.Remove(host.Name);
+    public override void DaemonStarted(SimulatedHost host) => _commits.Remove(host.Name);
 
-    public override void ProgramEnded(SimulatedHost host)
+    public override void DaemonEnded(SimulatedHost host)
     {
         _commits.Remove(host.Name);
-        if (host.Disk.Look() is not LogOpening.Opened opened)
+        if (host.Disk.Peek() is not LogOpening.Opened opened)
         {
-            if (!host.Disk.IsRotten && host.Disk.Look() is LogOpening.Damaged damaged)
+            if (!host.Disk.IsCorrupted && host.Disk.Peek() is LogOpening.Damaged damaged)
             {
                 Violate("S19", $"the log of {host.Name} is damaged, and no fault did it: {damaged.Reason}");
             }
@@ -158,7 +158,7 @@ internal sealed class LogWitness(SimulatedCluster cluster) : Witness(cluster)
         }
     }
 
-    private void CheckState(SimulatedHost host, ReplicaView? before, ReplicaEvent.Moved moved)
+    private void CheckState(SimulatedHost host, ReplicaView? before, ReplicaEvent.StateChanged moved)
     {
         var view = moved.View;
         if (ReferenceEquals(before?.Cib, view.Cib) || !_log.TryGetValue(view.CommitIndex, out var entry))

@@ -21,7 +21,7 @@ internal sealed class PlacementWitness(SimulatedCluster cluster) : Witness(clust
     public override void ResourceStarted(SimulatedHost host, string resource)
     {
         var hosts = Cluster.World.WhereIs(resource)
-            .Where(name => !Cluster.World[name].Lied.Contains(resource)).ToList();
+            .Where(name => !Cluster.World[name].FalselyStopped.Contains(resource)).ToList();
         var limit = LimitOf(host, resource);
         if (hosts.Count > limit)
         {
@@ -85,7 +85,7 @@ internal sealed class PlacementWitness(SimulatedCluster cluster) : Witness(clust
         }
     }
 
-    public override void Moved(SimulatedHost host, ReplicaView? before, ReplicaEvent.Moved moved)
+    public override void ViewChanged(SimulatedHost host, ReplicaView? before, ReplicaEvent.StateChanged moved)
     {
         foreach (var committed in moved.Changes)
         {
@@ -130,16 +130,16 @@ internal sealed class PlacementWitness(SimulatedCluster cluster) : Witness(clust
             return;
         }
 
-        var vouched = start.FenceBasis.Where(name => !members.Contains(name)).ToList();
-        if (votes + voters.Where(node => vouched.Contains(node.Name)).Sum(node => node.Votes) < quorum)
+        var assumedDown = start.FenceBasis.Where(name => !members.Contains(name)).ToList();
+        if (votes + voters.Where(node => assumedDown.Contains(node.Name)).Sum(node => node.Votes) < quorum)
         {
             Violate("S21", $"epoch {start.Epoch} of {string.Join(", ", members)} has too few votes");
         }
 
-        var feared = vouched.FirstOrDefault(name => _mayRun.Values.Any(places => places.ContainsKey(name)));
-        if (feared is not null)
+        var stillRunning = assumedDown.FirstOrDefault(name => _mayRun.Values.Any(places => places.ContainsKey(name)));
+        if (stillRunning is not null)
         {
-            Violate("S21", $"epoch {start.Epoch} counts on {feared} to be harmless, which may run something");
+            Violate("S21", $"epoch {start.Epoch} counts on {stillRunning} to be harmless, which may run something");
         }
     }
 

@@ -50,7 +50,8 @@ public sealed class SimulatedWorld
         var count = 0;
         foreach (var (_, host) in _hosts)
         {
-            count += host.IsPowered && host.Promoted.Contains(resource) && !host.Lied.Contains(resource) ? 1 : 0;
+            count += host.IsPowered && host.Promoted.Contains(resource) && !host.FalselyStopped.Contains(
+                resource) ? 1 : 0;
         }
 
         return count;
@@ -80,7 +81,7 @@ public sealed class SimulatedHostTruth(string name)
 
     /// <summary>Resources that still run although their agent reported a successful stop. They do not count as
     /// violations.</summary>
-    public SortedSet<string> Lied { get; } = new(StringComparer.Ordinal);
+    public SortedSet<string> FalselyStopped { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The daemon's record of the resources it has started. It survives daemon restarts, but not a
     /// reboot.</summary>
@@ -100,7 +101,7 @@ public sealed class SimulatedHostTruth(string name)
         IsPowered = false;
         Running.Clear();
         Promoted.Clear();
-        Lied.Clear();
+        FalselyStopped.Clear();
         Started = new StartRecord();
         Changed?.Invoke();
     }
@@ -124,7 +125,7 @@ public sealed class SimulatedHostTruth(string name)
     {
         Running.Remove(resource);
         Promoted.Remove(resource);
-        Lied.Remove(resource);
+        FalselyStopped.Remove(resource);
         Changed?.Invoke();
     }
 }

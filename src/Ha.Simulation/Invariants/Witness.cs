@@ -15,17 +15,17 @@ public abstract class Witness(SimulatedCluster cluster)
     protected TimeSpan Now => cluster.Scheduler.Now;
 
     /// <summary>Called when a daemon starts.</summary>
-    public virtual void ProgramStarted(SimulatedHost host)
+    public virtual void DaemonStarted(SimulatedHost host)
     {
     }
 
     /// <summary>Called when a daemon has exited or been killed.</summary>
-    public virtual void ProgramEnded(SimulatedHost host)
+    public virtual void DaemonEnded(SimulatedHost host)
     {
     }
 
     /// <summary>Called when a replica reports a change of its committed state or its epoch.</summary>
-    public virtual void Moved(SimulatedHost host, ReplicaView? before, ReplicaEvent.Moved moved)
+    public virtual void ViewChanged(SimulatedHost host, ReplicaView? before, ReplicaEvent.StateChanged moved)
     {
     }
 
@@ -36,12 +36,12 @@ public abstract class Witness(SimulatedCluster cluster)
     }
 
     /// <summary>Called when a client submits a change.</summary>
-    public virtual void Asked(SimulatedHost host, string requestId, CibChange change, TimeSpan deadline)
+    public virtual void ChangeSubmitted(SimulatedHost host, string requestId, CibChange change, TimeSpan deadline)
     {
     }
 
     /// <summary>Called when a client receives the reply to a change.</summary>
-    public virtual void Answered(SimulatedHost host, string requestId, ChangeOutcome outcome)
+    public virtual void ChangeAnswered(SimulatedHost host, string requestId, ChangeOutcome outcome)
     {
     }
 

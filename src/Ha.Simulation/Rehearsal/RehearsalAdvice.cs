@@ -25,8 +25,8 @@ public static class RehearsalAdvice
     /// <summary>Returns the weak points, most serious first.</summary>
     public static ValueList<Advice> Of(RehearsalSubject subject, ValueList<RehearsalOutcome> outcomes)
     {
-        var found = Fencing(subject).Concat(Votes(subject)).Concat(Places(subject)).Concat(Monitors(subject))
-            .Concat(Times(subject)).Concat(Wires(subject)).ToList();
+        var found = Fencing(subject).Concat(Votes(subject)).Concat(Placement(subject)).Concat(Monitors(subject))
+            .Concat(Times(subject)).Concat(NetworkLinks(subject)).ToList();
         found.AddRange(Unexplained(outcomes, found));
         return found.ToValueList();
     }
@@ -51,7 +51,7 @@ public static class RehearsalAdvice
                     "no-fencing", host, $"no fencing device can fence {host}: when it is lost, what ran there runs nowhere",
                     $"add a device with targets = [{host}]");
             }
-            else if (attempts.All(attempt => attempt.Any(RehearsalSubject.IsOnBoard)))
+            else if (attempts.All(attempt => attempt.Any(RehearsalSubject.IsBmc)))
             {
                 var devices = string.Join(", ", attempts.SelectMany(attempt => attempt).Select(device => device.Id)
                     .Distinct(StringComparer.Ordinal));
@@ -61,8 +61,8 @@ public static class RehearsalAdvice
                     "add a second level that does not share it: a switched power supply, a storage or hypervisor device");
             }
             else if (attempts.FirstOrDefault(attempt => attempt.Any(device =>
-                IsOn(subject, device, host))) is { IsEmpty: false } own
-                && attempts.All(attempt => attempt.Any(device => IsOn(subject, device, host))))
+                UsesAddressOf(subject, device, host))) is { IsEmpty: false } own
+                && attempts.All(attempt => attempt.Any(device => UsesAddressOf(subject, device, host))))
             {
                 yield return new Advice(
                     "fencing-on-target", host, $"{own[0].Id} is asked at {host}'s own address: it does not answer when it is needed",
@@ -84,7 +84,7 @@ public static class RehearsalAdvice
         }
     }
 
-    private static bool IsOn(RehearsalSubject subject, Primitive device, string host)
+    private static bool UsesAddressOf(RehearsalSubject subject, Primitive device, string host)
     {
         var parameters = FencingDevices.ParametersOf(device);
         var address = parameters.GetValueOrDefault("ip") ?? parameters.GetValueOrDefault("ipaddr");
@@ -106,7 +106,7 @@ public static class RehearsalAdvice
         }
 
         if (subject.Hosts.Count == 2 && !IsSet(subject, "wait-for-all", "wait_for_all")
-            && IsSet(subject, "two-node", "two_node") && SaysNo(subject, "wait-for-all", "wait_for_all"))
+            && IsSet(subject, "two-node", "two_node") && IsDisabled(subject, "wait-for-all", "wait_for_all"))
         {
             yield return new Advice(
                 "two-nodes-alone", "the cluster",
@@ -133,11 +133,11 @@ public static class RehearsalAdvice
         BooleanText.IsTrue(subject.Configuration.Quorum.GetValueOrDefault(name)
             ?? subject.Configuration.Quorum.GetValueOrDefault(other));
 
-    private static bool SaysNo(RehearsalSubject subject, string name, string other) =>
+    private static bool IsDisabled(RehearsalSubject subject, string name, string other) =>
         BooleanText.IsFalse(subject.Configuration.Quorum.GetValueOrDefault(name)
             ?? subject.Configuration.Quorum.GetValueOrDefault(other));
 
-    private static IEnumerable<Advice> Places(RehearsalSubject subject)
+    private static IEnumerable<Advice> Placement(RehearsalSubject subject)
     {
         if (subject.Hosts.Count < 2)
         {
@@ -228,7 +228,7 @@ public static class RehearsalAdvice
         }
     }
 
-    private static IEnumerable<Advice> Wires(RehearsalSubject subject)
+    private static IEnumerable<Advice> NetworkLinks(RehearsalSubject subject)
     {
         var single = subject.Configuration.Nodes.Where(node => node.Kind == NodeKind.Member
             && node.Addresses.Count == 1)

@@ -15,11 +15,11 @@ internal sealed class RehearsalRecorder
         _lanes =
         [
             .. subject.Hosts.Select(host => new Lane(host, () => cluster.World[host].IsPowered ? "on" : "")),
-            .. subject.Resources.Select(resource => new Lane(resource.Name, () => Places(resource), resource)),
+            .. subject.Resources.Select(resource => new Lane(resource.Name, () => HostsRunning(resource), resource)),
         ];
         foreach (var host in cluster.World.Hosts)
         {
-            host.Changed = Look;
+            host.Changed = Sample;
         }
     }
 
@@ -51,18 +51,18 @@ internal sealed class RehearsalRecorder
 
     private static TimeSpan Later(TimeSpan one, TimeSpan other) => one > other ? one : other;
 
-    private void Look()
+    private void Sample()
     {
         foreach (var lane in _lanes)
         {
-            if (lane.Look(_cluster.Scheduler.Now))
+            if (lane.Sample(_cluster.Scheduler.Now))
             {
                 ChangedAt = _cluster.Scheduler.Now;
             }
         }
     }
 
-    private string Places(RehearsedResource resource)
+    private string HostsRunning(RehearsedResource resource)
     {
         var places = "";
         foreach (var host in _cluster.World.Hosts)
@@ -102,7 +102,7 @@ internal sealed class RehearsalRecorder
 
         public string What { get; private set; } = "";
 
-        public bool Look(TimeSpan at)
+        public bool Sample(TimeSpan at)
         {
             var what = now();
             if (what == What)

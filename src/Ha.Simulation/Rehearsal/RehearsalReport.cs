@@ -72,7 +72,7 @@ public sealed record RehearsalReport(
                 .Select(outage => (outcome.Schedule.Seed, outage.Down, outage.IsRecovered, Why(outage))))]))
             .Where(summary => summary.Runs > 0)
             .ToValueList(),
-        Seconds(outcomes),
+        SummarizeSecondFailures(outcomes),
         RehearsalAdvice.Of(subject, outcomes));
 
     private static ValueList<string> Why(ResourceOutage outage) => outage.Why.Length == 0 ? [] : [outage.Why];
@@ -93,7 +93,7 @@ public sealed record RehearsalReport(
                 .Select(group => group.Key).ToValueList());
     }
 
-    private static ValueList<SecondFailure> Seconds(ValueList<RehearsalOutcome> outcomes) => outcomes
+    private static ValueList<SecondFailure> SummarizeSecondFailures(ValueList<RehearsalOutcome> outcomes) => outcomes
         .Where(outcome => outcome.Schedule.Fault == RehearsalFault.LoseTwo && outcome.Schedule.Nodes.Count == 2)
         .GroupBy(outcome => (First: outcome.Schedule.Nodes[0], Second: outcome.Schedule.Nodes[1]))
         .OrderBy(pair => pair.Key.First, StringComparer.Ordinal)

@@ -32,24 +32,24 @@ public sealed class RehearsalRun
     {
         _subject = subject;
         _schedule = RehearsalSchedule.Of(subject, seed);
-        var knobs = Knobs.Quiet with { Engine = new EngineFaults { DetectionTime = subject.DetectionTime } };
+        var knobs = Knobs.Default with { Engine = new EngineFaults { DetectionTime = subject.DetectionTime } };
         _cluster = new SimulatedCluster(seed, subject.Hosts, knobs, subject.Votes, isQuick: true)
         {
             BootTime = (TimeSpan.FromSeconds(40), TimeSpan.FromSeconds(70)),
-            WatchdogTimeout = WatchdogPromise.Counts(subject.Configuration) ? subject.WatchdogTimeout : null,
+            WatchdogTimeout = WatchdogPromise.IsUsable(subject.Configuration) ? subject.WatchdogTimeout : null,
         };
         var device = TimeSpan.FromSeconds(1 + (3 * _cluster.Streams.Of("devices").NextDouble()));
         _cluster.DeviceFaults = request => Faults(request, device);
         foreach (var host in _cluster.Hosts)
         {
-            host.AgentFaults = new AgentFaults { Longest = subject.OperationTime };
+            host.AgentFaults = new AgentFaults { MaxDuration = subject.OperationTime };
         }
 
         _recorder = new RehearsalRecorder(_cluster, subject);
     }
 
     /// <summary>Returns the last events of the run as text, with one line per event and one column per node.</summary>
-    public string Story(int lines) => _cluster.Story.Render(_subject.Hosts, lines);
+    public string RenderTimeline(int lines) => _cluster.Timeline.Render(_subject.Hosts, lines);
 
     /// <summary>The state of each node and resource over time, for timeline charts.</summary>
     public ValueList<RehearsalSpan> Spans => _recorder.Spans;
@@ -66,9 +66,9 @@ public sealed class RehearsalRun
         FaultAt = _cluster.Scheduler.Now + _schedule.At;
         Pass(_schedule.At);
         _recorder.CountsFrom = FaultAt;
-        _cluster.Tell("", $"fault: {_schedule.Describe()}");
+        _cluster.Record("", $"fault: {_schedule.Describe()}");
         Inject();
-        var patience = _subject.Patience + _schedule.Gap + _schedule.Length;
+        var patience = _subject.RecoveryTimeout + _schedule.Gap + _schedule.Length;
         var until = _cluster.Scheduler.Now + patience;
         while ((!IsOver() || _underWay > 0) && _cluster.World.Violation.Length == 0)
         {
@@ -116,12 +116,13 @@ public sealed class RehearsalRun
     // rejoined.
     private bool IsOver() => _recorder.AllRun(_expected) && _cluster.Scheduler.Now - _recorder.ChangedAt >= s_quiet
         && _cluster.Hosts.All(host => host.Truth.IsPowered
-            ? host.View is { IsActive: true } : _cluster.Unfed.Contains(host.Name));
+            ? host.View is { IsActive: true } : _cluster.WithoutPowerSupply.Contains(host.Name));
 
     // True if so many nodes have lost their power supply that quorum is impossible, and the rest have had time to stop
     // their resources.
     private bool IsHopeless() => _subject.Hosts.Count > 2
-        && VotesOf([.. _cluster.Hosts.Where(host => !_cluster.Unfed.Contains(host.Name))]) < _subject.Quorum
+        && VotesOf(
+            [.. _cluster.Hosts.Where(host => !_cluster.WithoutPowerSupply.Contains(host.Name))]) < _subject.Quorum
         && _cluster.Scheduler.Now - _recorder.ChangedAt > _subject.DetectionTime + _subject.LongestStop;
 
     private void Inject()
@@ -130,7 +131,7 @@ public sealed class RehearsalRun
         {
             case RehearsalFault.LoseNode:
                 LosePower(_schedule.Nodes[0]);
-                Later(_schedule.Length, () => Feed(_schedule.Nodes[0]));
+                Later(_schedule.Length, () => RestorePower(_schedule.Nodes[0]));
                 break;
             case RehearsalFault.LoseTwo:
                 LosePower(_schedule.Nodes[0]);
@@ -155,7 +156,7 @@ public sealed class RehearsalRun
                 Hang();
                 break;
             case RehearsalFault.ResourceDies:
-                Die();
+                FailResource();
                 break;
             case RehearsalFault.RollingRestart:
                 _underWay++;
@@ -165,21 +166,21 @@ public sealed class RehearsalRun
                 _cluster.PowerOff(_schedule.Nodes[0]);
                 break;
             default:
-                _cluster.KillProgram(_schedule.Nodes[0]);
-                Later(_schedule.Length, () => _cluster.StartProgram(_schedule.Nodes[0]));
+                _cluster.KillDaemon(_schedule.Nodes[0]);
+                Later(_schedule.Length, () => _cluster.StartDaemon(_schedule.Nodes[0]));
                 break;
         }
     }
 
     private void LosePower(string node)
     {
-        _cluster.Unfed.Add(node);
+        _cluster.WithoutPowerSupply.Add(node);
         _cluster.PowerOff(node);
     }
 
-    private void Feed(string node)
+    private void RestorePower(string node)
     {
-        _cluster.Unfed.Remove(node);
+        _cluster.WithoutPowerSupply.Remove(node);
         _cluster.Boot(node);
     }
 
@@ -189,7 +190,7 @@ public sealed class RehearsalRun
         Each(faults => faults with { Hanging = hanging });
         if (_schedule.Action != OperationName.Monitor)
         {
-            Die();
+            FailResource();
         }
 
         Later(_schedule.Length, () => Each(faults => faults with { Hanging = [] }));
@@ -205,7 +206,7 @@ public sealed class RehearsalRun
 
     // Makes the resource fail. To simulate a hanging stop, the resource must still be running, so in that case its
     // monitor fails instead of the resource crashing.
-    private void Die()
+    private void FailResource()
     {
         foreach (var host in _cluster.World.Hosts)
         {
@@ -217,7 +218,8 @@ public sealed class RehearsalRun
 
             if (_schedule.Action == OperationName.Stop)
             {
-                _cluster[host.Name].AgentFaults = _cluster[host.Name].AgentFaults with { Ill = _schedule.Resource };
+                _cluster[host.Name].AgentFaults =
+                    _cluster[host.Name].AgentFaults with { FailingResource = _schedule.Resource };
             }
             else
             {
@@ -240,7 +242,7 @@ public sealed class RehearsalRun
 
         var node = _schedule.Nodes[index];
         var end = _cluster.Scheduler.Now + _subject.LongestStop + TimeSpan.FromSeconds(60);
-        Ask(node, "on");
+        SetStandby(node, "on");
         Await(end, () => _cluster.World[node].Running.All(name => !_subject.Resources.Any(resource =>
             InstanceId.ResourceOf(name) == resource.Id)), () =>
         {
@@ -248,9 +250,10 @@ public sealed class RehearsalRun
             _cluster.Scheduler.After(_schedule.Length, () =>
             {
                 _cluster.Boot(node);
-                Await(_cluster.Scheduler.Now + _subject.Patience, () => _cluster[node].View is { IsActive: true }, () =>
+                Await(_cluster.Scheduler.Now + _subject.RecoveryTimeout,
+                    () => _cluster[node].View is { IsActive: true }, () =>
                 {
-                    Ask(node, null);
+                    SetStandby(node, null);
                     Await(_cluster.Scheduler.Now + TimeSpan.FromSeconds(30), () => false, () => Restart(index + 1));
                 });
             });
@@ -269,7 +272,7 @@ public sealed class RehearsalRun
         }
     });
 
-    private void Ask(string node, string? standby)
+    private void SetStandby(string node, string? standby)
     {
         var asked = _cluster.Hosts.FirstOrDefault(host => host.View is { IsActive: true })?.Name ?? node;
         _cluster.Propose(asked, $"ask-{_requests++}", new CibChange.SetAttribute(node, "standby", standby, true, ""));
@@ -292,7 +295,8 @@ public sealed class RehearsalRun
     {
         var device = _subject.Devices.FirstOrDefault(device => device.Id == request.DeviceId);
         var isDead = _dead.Contains(request.DeviceId)
-            || (device is not null && RehearsalSubject.IsOnBoard(device) && _cluster.Unfed.Contains(request.Target));
+            || (device is not null && RehearsalSubject.IsBmc(device) && _cluster.WithoutPowerSupply.Contains(
+                request.Target));
         if (isDead)
         {
             return new FencingFaults { IsDead = true, Delay = request.Timeout < s_deadDevice

@@ -9,7 +9,7 @@ namespace Ha.Simulation.Rehearsal;
 public sealed record RehearsalSubject
 {
     /// <summary>The maximum number of nodes that can be simulated.</summary>
-    public const int MostHosts = 32;
+    public const int MaxHosts = 32;
 
     // Source: corosync.conf(5), the defaults of corosync 3.
     private static readonly TimeSpan s_token = TimeSpan.FromSeconds(3);
@@ -67,7 +67,7 @@ public sealed record RehearsalSubject
 
     /// <summary>How long a run waits after its last fault before it counts as not recovered; at most 15
     /// minutes.</summary>
-    public TimeSpan Patience
+    public TimeSpan RecoveryTimeout
     {
         get
         {
@@ -86,11 +86,11 @@ public sealed record RehearsalSubject
         {
             Nodes = members.Select((node, index) => node with { Id = $"{index + 1}" }).Concat(others).ToValueList(),
         };
-        var token = Seconds(configuration.Totem.GetValueOrDefault("token")) ?? s_token;
-        var coefficient = Seconds(configuration.Totem.GetValueOrDefault("token_coefficient")
+        var token = ParseDuration(configuration.Totem.GetValueOrDefault("token")) ?? s_token;
+        var coefficient = ParseDuration(configuration.Totem.GetValueOrDefault("token_coefficient")
             ?? configuration.Totem.GetValueOrDefault("token-coefficient")) ?? s_tokenCoefficient;
         token += coefficient * Math.Max(0, members.Count - 2);
-        var consensus = Seconds(configuration.Totem.GetValueOrDefault("consensus")) ?? (token * 1.2);
+        var consensus = ParseDuration(configuration.Totem.GetValueOrDefault("consensus")) ?? (token * 1.2);
         return new RehearsalSubject(
             numbered, members.Select(node => node.Name).ToValueList(), members.Select(node => node.Votes).ToValueList())
         {
@@ -102,12 +102,12 @@ public sealed record RehearsalSubject
 
     /// <summary>The timeout of each host's watchdog if the cluster uses watchdog fencing: 10 s, or half of the
     /// configured fencing-watchdog-timeout if that is shorter.</summary>
-    public TimeSpan WatchdogTimeout => WatchdogPromise.Asked(Configuration) is { Ticks: > 0 } asked
+    public TimeSpan WatchdogTimeout => WatchdogPromise.ConfiguredTimeout(Configuration) is { Ticks: > 0 } asked
         && asked < s_watchdog * 2 ? asked / 2 : s_watchdog;
 
     /// <summary>Returns true if the fence device is a BMC, which shares the power supply of the host that it
     /// fences.</summary>
-    public static bool IsOnBoard(Primitive device) =>
+    public static bool IsBmc(Primitive device) =>
         device.Agent is { Type: var type } && type.StartsWith("fence_", StringComparison.Ordinal)
         && s_onBoard.Contains(type["fence_".Length..]);
 
@@ -129,7 +129,7 @@ public sealed record RehearsalSubject
 
     /// <summary>Parses a duration from the configuration file, where a bare number means seconds. Returns null if the
     /// text is not a duration.</summary>
-    public static TimeSpan? Seconds(string? text)
+    public static TimeSpan? ParseDuration(string? text)
     {
         if (string.IsNullOrWhiteSpace(text))
         {
@@ -167,7 +167,7 @@ public sealed record RehearsalSubject
         };
         foreach (var primitive in primitives.Where(primitive => !primitive.IsFencingDevice))
         {
-            if (new[] { resource, child, primitive }.Any(owner => Says(owner.Meta, "target-role", "Stopped")))
+            if (new[] { resource, child, primitive }.Any(owner => HasValue(owner.Meta, "target-role", "Stopped")))
             {
                 continue;
             }
@@ -187,9 +187,9 @@ public sealed record RehearsalSubject
     {
         TimeSpan Timeout(string action) =>
             primitive.Operations.Where(operation => operation.Name == action)
-                .Select(operation => Seconds(operation.Attributes.GetValueOrDefault("timeout"))).FirstOrDefault()
+                .Select(operation => ParseDuration(operation.Attributes.GetValueOrDefault("timeout"))).FirstOrDefault()
             ?? configuration.OperationDefaults.SelectMany(set => set.Values)
-                .Where(pair => pair.Name == "timeout").Select(pair => Seconds(pair.Value)).FirstOrDefault()
+                .Where(pair => pair.Name == "timeout").Select(pair => ParseDuration(pair.Value)).FirstOrDefault()
             ?? s_operationTimeout;
         var monitors = primitive.Operations
             .Where(operation => operation.Name == "monitor" && operation.Interval > TimeSpan.Zero
@@ -204,7 +204,7 @@ public sealed record RehearsalSubject
         };
     }
 
-    private static bool Says(ValueList<AttributeSet> sets, string name, string value) => sets.Any(set =>
+    private static bool HasValue(ValueList<AttributeSet> sets, string name, string value) => sets.Any(set =>
         set.Values.Any(pair => pair.Name == name
             && string.Equals(pair.Value, value, StringComparison.OrdinalIgnoreCase)));
 }

@@ -10,14 +10,14 @@ namespace Ha.Vrrp.Capture;
 public sealed class AddressSightings(VrrpAddress? address)
 {
     // Bounds memory use. No real link has this many hosts.
-    private const int MostKnown = 65_536;
+    private const int MaxTracked = 65_536;
     private const byte Icmpv6 = 58;
     private const byte Advertisement = 136;
     private const int AdvertisementBytes = 24;
-    private const byte TargetCard = 2;
+    private const byte TargetMacOption = 2;
 
     // An address in use is typically resolved about every 30 seconds.
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan s_claimTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_answerTime = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<VrrpAddress, Claim> _claims = [];
@@ -26,9 +26,9 @@ public sealed class AddressSightings(VrrpAddress? address)
 
     /// <summary>Processes one captured frame.</summary>
     /// <returns>The changes that it reveals; empty for most frames.</returns>
-    public IEnumerable<Sighting> Take(ReadOnlySpan<byte> frame, LinkType link, TimeSpan now)
+    public IEnumerable<Sighting> OnFrame(ReadOnlySpan<byte> frame, LinkType link, TimeSpan now)
     {
-        var told = Look(now);
+        var told = CheckTimeouts(now);
         if (!FrameCodec.TryDecode(frame, link, out var parts))
         {
             return told;
@@ -44,7 +44,7 @@ public sealed class AddressSightings(VrrpAddress? address)
     }
 
     /// <summary>Reports, once, that an ARP request for the tracked address has gone unanswered for a second.</summary>
-    public List<Sighting> Look(TimeSpan now)
+    public List<Sighting> CheckTimeouts(TimeSpan now)
     {
         if (_isUnanswered || _asked is not { } asked || now - asked.At < s_answerTime)
         {
@@ -66,35 +66,35 @@ public sealed class AddressSightings(VrrpAddress? address)
 
         // An ARP probe has the sender address 0.0.0.0 and claims nothing. Source: RFC 5227, section 2.1.1.
         return arp.Slice(14, 4).SequenceEqual((ReadOnlySpan<byte>)[0, 0, 0, 0]) ? []
-            : Take(sender, FrameCodec.CardOf(arp[8..]), sender == target ? "says" : "shows", now);
+            : Take(sender, FrameCodec.FormatMac(arp[8..]), sender == target ? "says" : "shows", now);
     }
 
     private List<Sighting> TakeAdvertisement(ReadOnlySpan<byte> message, TimeSpan now) =>
         message.Length >= AdvertisementBytes + 8 && message[0] == Advertisement
-        && message[AdvertisementBytes] == TargetCard
-            ? Take(VrrpAddress.Read(message.Slice(8, 16)), FrameCodec.CardOf(message[(AdvertisementBytes + 2)..]), "says", now) : [];
+        && message[AdvertisementBytes] == TargetMacOption
+            ? Take(VrrpAddress.Read(message.Slice(8, 16)), FrameCodec.FormatMac(message[(AdvertisementBytes + 2)..]), "says", now) : [];
 
     private List<Sighting> Take(VrrpAddress shown, string card, string how, TimeSpan now)
     {
         if ((address is { } one && shown != one)
-            || (!_claims.TryGetValue(shown, out var before) && _claims.Count >= MostKnown))
+            || (!_claims.TryGetValue(shown, out var before) && _claims.Count >= MaxTracked))
         {
             return [];
         }
 
         (_asked, _isUnanswered) = (null, false);
-        var (claim, news) = ClaimMachine.Step(before, card, now, s_patience);
+        var (claim, news) = ClaimMachine.Step(before, card, now, s_claimTimeout);
         _claims[shown] = claim;
         return news switch
         {
-            ClaimNews.First => [new Sighting(now, "has", $"{shown}", card, $"{shown}: {card} {how} that it has it")],
-            ClaimNews.Moved => [new Sighting(
+            ClaimChange.First => [new Sighting(now, "has", $"{shown}", card, $"{shown}: {card} {how} that it has it")],
+            ClaimChange.Moved => [new Sighting(
                 now, "moved", $"{shown}", card, string.Create(
                     CultureInfo.InvariantCulture,
                     $"{shown}: {card} has it now; {before!.Owner} had it {(now - before.At).TotalSeconds:0.0} s ago"))],
-            ClaimNews.Fight => [new Sighting(
+            ClaimChange.Fight => [new Sighting(
                 now, "fight", $"{shown}", card, $"{shown}: {card} and {claim.Former} both have it: take it from one of them")],
-            ClaimNews.Settled => [new Sighting(now, "has", $"{shown}", card, $"{shown}: {card} alone has it again")],
+            ClaimChange.Settled => [new Sighting(now, "has", $"{shown}", card, $"{shown}: {card} alone has it again")],
             _ => [],
         };
     }

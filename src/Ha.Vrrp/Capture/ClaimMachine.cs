@@ -9,11 +9,11 @@ namespace Ha.Vrrp.Capture;
 public sealed record Claim(string Owner, TimeSpan At, string Former, TimeSpan FormerAt, int Returns)
 {
     /// <summary>True if two hosts hold the claim at the same time.</summary>
-    public bool IsFight => Returns >= ClaimMachine.ReturnsOfFight;
+    public bool IsConflict => Returns >= ClaimMachine.ConflictThreshold;
 }
 
 /// <summary>How an observation changed a claim.</summary>
-public enum ClaimNews
+public enum ClaimChange
 {
     /// <summary>Nothing new.</summary>
     None,
@@ -36,31 +36,32 @@ public static class ClaimMachine
 {
     /// <summary>The number of flips that indicates a conflict. A single flip may be just a late packet from the
     /// previous holder.</summary>
-    public const int ReturnsOfFight = 2;
+    public const int ConflictThreshold = 2;
 
     /// <summary>Updates a claim with one observation.</summary>
     /// <param name="claim">The current claim; null if there is none yet.</param>
     /// <param name="owner">The host that was seen claiming it.</param>
     /// <param name="now">The time of the observation.</param>
-    /// <param name="patience">A host that has not been seen for this long no longer counts as a contender.</param>
-    public static (Claim Next, ClaimNews News) Step(Claim? claim, string owner, TimeSpan now, TimeSpan patience)
+    /// <param name="timeout">A host that has not been seen for this long no longer counts as a contender.</param>
+    public static (Claim Next, ClaimChange News) Step(Claim? claim, string owner, TimeSpan now, TimeSpan timeout)
     {
         if (claim is null)
         {
-            return (new Claim(owner, now, "", TimeSpan.Zero, 0), ClaimNews.First);
+            return (new Claim(owner, now, "", TimeSpan.Zero, 0), ClaimChange.First);
         }
 
         if (claim.Owner == owner)
         {
-            var isOver = claim.IsFight && now - claim.FormerAt > patience;
+            var isOver = claim.IsConflict && now - claim.FormerAt > timeout;
             return (
                 claim with { At = now, Returns = isOver ? 0 : claim.Returns },
-                isOver ? ClaimNews.Settled : ClaimNews.None);
+                isOver ? ClaimChange.Settled : ClaimChange.None);
         }
 
-        var returns = claim.Former == owner && now - claim.FormerAt <= patience ? claim.Returns + 1 : 0;
+        var returns = claim.Former == owner && now - claim.FormerAt <= timeout ? claim.Returns + 1 : 0;
         return (
             new Claim(owner, now, claim.Owner, claim.At, returns),
-            returns < ReturnsOfFight ? ClaimNews.Moved : returns == ReturnsOfFight ? ClaimNews.Fight : ClaimNews.None);
+            returns < ConflictThreshold ? ClaimChange.Moved : returns == ConflictThreshold
+                ? ClaimChange.Fight : ClaimChange.None);
     }
 }

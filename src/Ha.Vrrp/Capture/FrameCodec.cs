@@ -129,7 +129,7 @@ public static class FrameCodec
     }
 
     /// <summary>Formats the first six bytes as a colon-separated MAC address.</summary>
-    public static string CardOf(ReadOnlySpan<byte> octets) => string.Create(
+    public static string FormatMac(ReadOnlySpan<byte> octets) => string.Create(
         CultureInfo.InvariantCulture,
         $"{octets[0]:x2}:{octets[1]:x2}:{octets[2]:x2}:{octets[3]:x2}:{octets[4]:x2}:{octets[5]:x2}");
 

@@ -37,14 +37,14 @@ public sealed record PacketCapture(LinkType Link, IReadOnlyList<CapturedFrame> F
     private const uint NextGeneration = 0x0a0d0d0a;
 
     /// <summary>Returns true if the file is in the pcapng format, which this class does not read.</summary>
-    public static bool IsNextGeneration(ReadOnlySpan<byte> file) =>
+    public static bool IsPcapNg(ReadOnlySpan<byte> file) =>
         file.Length >= 4 && BinaryPrimitives.ReadUInt32BigEndian(file) == NextGeneration;
 
     /// <summary>Parses a whole file.</summary>
     /// <returns>The capture, or null and the reason if the file is not a supported pcap file.</returns>
     public static (PacketCapture? Capture, string Error) Read(ReadOnlySpan<byte> file)
     {
-        if (IsNextGeneration(file))
+        if (IsPcapNg(file))
         {
             return (null, "is a pcapng file; write it anew with: tcpdump -r FILE -w NEW.pcap");
         }

@@ -9,7 +9,7 @@ namespace Ha.Vrrp.Capture;
 public sealed class RouterSightings
 {
     // Bounds memory use: twice the number of VRIDs in both address families.
-    private const int MostKnown = 1024;
+    private const int MaxTracked = 1024;
     private const byte AuthenticationHeader = 51;
     private const byte FullTtl = 255;
     private const int SilentIntervals = 3;
@@ -19,9 +19,9 @@ public sealed class RouterSightings
 
     /// <summary>Processes one captured frame.</summary>
     /// <returns>The changes that it reveals; empty for most frames.</returns>
-    public IEnumerable<Sighting> Take(ReadOnlySpan<byte> frame, LinkType link, TimeSpan now)
+    public IEnumerable<Sighting> OnFrame(ReadOnlySpan<byte> frame, LinkType link, TimeSpan now)
     {
-        var told = Look(now);
+        var told = CheckTimeouts(now);
         if (!FrameCodec.TryDecode(frame, link, out var parts) || parts.IsFragment
             || parts.Kind is not (FrameKind.Ipv4 or FrameKind.Ipv6)
             || !TryFind(frame.Slice(parts.PayloadAt, parts.PayloadBytes), parts.Protocol, out var payload))
@@ -30,13 +30,13 @@ public sealed class RouterSightings
         }
 
         var sender = parts.Carrier.Source.ToString();
-        var why = !VrrpCodec.TryDecode(payload, parts.Carrier, out var advert, out var error) ? WordsOf(error)
+        var why = !VrrpCodec.TryDecode(payload, parts.Carrier, out var advert, out var error) ? Describe(error)
             : advert.Checksum == VrrpChecksumForms.None ? "its checksum is wrong"
             : parts.Carrier.Destination.IsMulticast && parts.Carrier.Ttl != FullTtl
                 ? $"its time to live is {parts.Carrier.Ttl} in place of 255: it came from another network" : "";
         if (why.Length > 0)
         {
-            return _refused.Count < MostKnown && _refused.Add($"{sender} {why}")
+            return _refused.Count < MaxTracked && _refused.Add($"{sender} {why}")
                 ? [.. told, new Sighting(now, "refused", "", sender, $"{sender} sends what no router listens to: {why}")] : told;
         }
 
@@ -44,12 +44,12 @@ public sealed class RouterSightings
     }
 
     /// <summary>Reports the routers that have newly missed three advertisement intervals.</summary>
-    public List<Sighting> Look(TimeSpan now)
+    public List<Sighting> CheckTimeouts(TimeSpan now)
     {
         var told = new List<Sighting>();
         foreach (var (key, router) in _routers)
         {
-            if (!router.IsSilent && now - router.Claim.At > router.Patience)
+            if (!router.IsSilent && now - router.Claim.At > router.Timeout)
             {
                 router.IsSilent = true;
                 var name = NameOf(key);
@@ -68,7 +68,7 @@ public sealed class RouterSightings
         var name = NameOf(key);
         if (!_routers.TryGetValue(key, out var router))
         {
-            if (_routers.Count >= MostKnown)
+            if (_routers.Count >= MaxTracked)
             {
                 return [];
             }
@@ -84,8 +84,8 @@ public sealed class RouterSightings
         var says = string.Create(
             CultureInfo.InvariantCulture,
             $"version {advert.Version}, priority {advert.Priority}, every {HoconUnits.Show(interval)}, {addresses}");
-        var isNew = router.Says != says;
-        (router.Claim, router.Patience, router.IsSilent) = (claim, interval * SilentIntervals, false);
+        var isNew = router.LastAdvertText != says;
+        (router.Claim, router.Timeout, router.IsSilent) = (claim, interval * SilentIntervals, false);
         router.HasResigned = advert.Priority == 0;
         if (router.HasResigned)
         {
@@ -93,20 +93,20 @@ public sealed class RouterSightings
                 : [new Sighting(now, "resigned", name, sender, $"{name}: {sender} resigns")];
         }
 
-        router.Says = says;
+        router.LastAdvertText = says;
         return news switch
         {
-            ClaimNews.First => [new Sighting(now, "active", name, sender, $"{name}: {sender} is active ({says})")],
-            ClaimNews.Moved => [new Sighting(
+            ClaimChange.First => [new Sighting(now, "active", name, sender, $"{name}: {sender} is active ({says})")],
+            ClaimChange.Moved => [new Sighting(
                 now, "active", name, sender, $"{name}: {sender} is active now ({says}); {before!.Owner} "
                 + (wasResigned ? "resigned" : $"spoke {Ago(now - before.At)} ago"))],
-            ClaimNews.Fight => [new Sighting(
+            ClaimChange.Fight => [new Sighting(
                 now, "fight", name, sender, $"{name}: {sender} and {claim.Former} both believe that they are active: they do "
                 + "not hear each other, or differ in version, password or addresses")],
-            ClaimNews.Settled => [new Sighting(now, "active", name, sender, $"{name}: {sender} alone is active again")],
+            ClaimChange.Settled => [new Sighting(now, "active", name, sender, $"{name}: {sender} alone is active again")],
             _ when wasSilent || wasResigned =>
                 [new Sighting(now, "back", name, sender, $"{name}: {sender} is active again ({says})")],
-            _ when isNew && !claim.IsFight =>
+            _ when isNew && !claim.IsConflict =>
                 [new Sighting(now, "changed", name, sender, $"{name}: {sender} says something else now ({says})")],
             _ => [],
         };
@@ -121,7 +121,7 @@ public sealed class RouterSightings
         return protocol == VrrpCodec.Protocol || header > 0;
     }
 
-    private static string WordsOf(VrrpDecodeError error) => error switch
+    private static string Describe(VrrpDecodeError error) => error switch
     {
         VrrpDecodeError.UnknownVersion => "it is neither version 2 nor 3",
         VrrpDecodeError.NotAdvertisement => "it is no advertisement",
@@ -148,12 +148,12 @@ public sealed class RouterSightings
     {
         public Claim Claim { get; set; } = null!;
 
-        public TimeSpan Patience { get; set; }
+        public TimeSpan Timeout { get; set; }
 
         public bool IsSilent { get; set; }
 
         public bool HasResigned { get; set; }
 
-        public string Says { get; set; } = "";
+        public string LastAdvertText { get; set; } = "";
     }
 }

@@ -19,12 +19,12 @@ public interface IRouterProcess : IDisposable
 
     /// <summary>Starts the process and waits until it responds.</summary>
     /// <returns>An error message, or empty on success.</returns>
-    Task<string> Begin(ValueMap<string> parameters, TimeSpan limit, CancellationToken cancel);
+    Task<string> Start(ValueMap<string> parameters, TimeSpan limit, CancellationToken cancel);
 
     /// <summary>Stops the process, which resigns and removes its addresses. If it does not exit, kills it and waits for
     /// the addresses to expire.</summary>
     /// <returns>An error message, or empty on success.</returns>
-    Task<string> End(TimeSpan limit);
+    Task<string> Stop(TimeSpan limit);
 
     /// <summary>Returns true if the process was started with these parameters.</summary>
     bool RunsWith(ValueMap<string> parameters);
@@ -36,14 +36,14 @@ public interface IRouterProcess : IDisposable
     bool HoldsAddresses(ValueMap<string> parameters);
 
     /// <summary>Queries the process's status. Returns null if it does not respond.</summary>
-    Task<RouterLook?> Look(CancellationToken cancel);
+    Task<RouterStatus?> GetStatus(CancellationToken cancel);
 
     /// <summary>Sends an order to the process.</summary>
     /// <returns>An error message, or empty on success.</returns>
-    Task<string> Ask(RouterOrder order, CancellationToken cancel);
+    Task<string> Send(RouterOrder order, CancellationToken cancel);
 
     /// <summary>Completes when the role changes or the process connects or disconnects.</summary>
-    Task NextNews(CancellationToken cancel);
+    Task NextChange(CancellationToken cancel);
 }
 
 /// <summary>The status that a VRRP process reports.</summary>
@@ -54,7 +54,7 @@ public interface IRouterProcess : IDisposable
 /// <param name="Activations">The number of times that it has become active.</param>
 /// <param name="ActivePeer">The address of the active router that it saw last; empty for none.</param>
 /// <param name="Source">The source address of its advertisements; empty for none.</param>
-public sealed record RouterLook(
+public sealed record RouterStatus(
     VirtualRouterRole Role, bool HoldsAddresses, ulong Epoch, TimeSpan GrantLeft, long Activations, string ActivePeer,
     string Source);
 

@@ -9,7 +9,7 @@ namespace Ha.Vrrp.Cluster;
 /// <param name="Until">When the pin expires.</param>
 public readonly record struct RouterHold(TimeSpan? OrderedAwayAt, int Times, TimeSpan Until)
 {
-    private const int MostTimes = 6;
+    private const int MaxTimes = 6;
     private static readonly TimeSpan s_undone = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_first = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_longest = TimeSpan.FromMinutes(10);
@@ -26,7 +26,7 @@ public readonly record struct RouterHold(TimeSpan? OrderedAwayAt, int Times, Tim
     /// of a demote.</summary>
     public RouterHold Taken(TimeSpan now, RoleCause cause) =>
         cause == RoleCause.Silence && OrderedAwayAt is { } at && now - at < s_undone
-            ? new RouterHold(null, Math.Min(Times + 1, MostTimes), now + Length(Times))
+            ? new RouterHold(null, Math.Min(Times + 1, MaxTimes), now + Length(Times))
             : this;
 
     /// <summary>Returns true while the role is pinned to this node.</summary>

@@ -19,7 +19,7 @@ internal sealed class RouterInstance : IDisposable
     private readonly IRouterProcess _process;
     private readonly TimeProvider _time;
     private readonly Action<string> _log;
-    private readonly RouterCare _care;
+    private readonly RouterReconciler _reconciler;
     private readonly SemaphoreSlim _gate = new(1, 1);
     private readonly CancellationTokenSource _end = new();
     private volatile ClusterRouter? _router;
@@ -29,7 +29,7 @@ internal sealed class RouterInstance : IDisposable
     public RouterInstance(IRouterFacts facts, IRouterProcess process, TimeProvider time, Action<string> log)
     {
         (_facts, _process, _time, _log) = (facts, process, time, log);
-        _care = new RouterCare(facts, process, time, log);
+        _reconciler = new RouterReconciler(facts, process, time, log);
         _ = Task.Run(() => Watch(_end.Token));
     }
 
@@ -43,28 +43,28 @@ internal sealed class RouterInstance : IDisposable
     /// <summary>Starts the VRRP process, or reuses a running one that has the same parameters.</summary>
     public async Task<(int Code, string Reason)> Start(TimeSpan limit, CancellationToken cancel)
     {
-        using var turn = await Turn(cancel);
+        using var turn = await AcquireLock(cancel);
         if (_process.Check(_parameters) is { Length: > 0 } mistake)
         {
             return (5, mistake);
         }
 
-        if (await _process.Look(cancel) is null || !_process.RunsWith(_parameters))
+        if (await _process.GetStatus(cancel) is null || !_process.RunsWith(_parameters))
         {
-            if (_process.IsAlive() && await _process.End(limit / 3) is { Length: > 0 } left)
+            if (_process.IsAlive() && await _process.Stop(limit / 3) is { Length: > 0 } left)
             {
                 return (OcfExit.Failed, left);
             }
 
-            _care.Forget();
-            if (await _process.Begin(_parameters, limit * 0.8, cancel) is { Length: > 0 } error)
+            _reconciler.Reset();
+            if (await _process.Start(_parameters, limit * 0.8, cancel) is { Length: > 0 } error)
             {
                 return (OcfExit.Failed, error);
             }
         }
 
         _isWanted = true;
-        await _care.Round(_router!, cancel);
+        await _reconciler.Reconcile(_router!, cancel);
         return (Ok, "");
     }
 
@@ -72,10 +72,10 @@ internal sealed class RouterInstance : IDisposable
     /// first.</summary>
     public async Task<(int Code, string Reason)> Stop(TimeSpan limit, CancellationToken cancel)
     {
-        using var turn = await Turn(cancel);
+        using var turn = await AcquireLock(cancel);
         _isWanted = false;
-        var told = _care.Leave(cancel);
-        var left = _process.IsAlive() ? await _process.End(limit * 0.8) : "";
+        var told = _reconciler.Leave(cancel);
+        var left = _process.IsAlive() ? await _process.Stop(limit * 0.8) : "";
         await told;
         return left.Length > 0 ? (OcfExit.Failed, left)
             : _process.HoldsAddresses(_parameters) ? await AwaitRelease(limit / 2, cancel)
@@ -86,7 +86,7 @@ internal sealed class RouterInstance : IDisposable
     /// <paramref name="epoch"/> is the intent's position in the log.</summary>
     public async Task<(int Code, string Reason)> Promote(ulong epoch, TimeSpan limit, CancellationToken cancel)
     {
-        using var turn = await Turn(cancel);
+        using var turn = await AcquireLock(cancel);
         var router = _router!;
         if (_process.Role is null)
         {
@@ -106,28 +106,28 @@ internal sealed class RouterInstance : IDisposable
             }
         }
 
-        await _care.Round(router, cancel);
+        await _reconciler.Reconcile(router, cancel);
         var order = router.Class == "fenced"
-            ? _care.BeginGrant(router, epoch)
+            ? _reconciler.BeginGrant(router, epoch)
             : new RouterOrder(RouterOrderKind.Take);
         if (_process.Role != VirtualRouterRole.Active
-            && await _process.Ask(order, cancel) is { Length: > 0 } error)
+            && await _process.Send(order, cancel) is { Length: > 0 } error)
         {
-            _care.EndGrant();
+            _reconciler.EndGrant();
             return (OcfExit.Failed, error);
         }
 
-        if (await Until(role => role == VirtualRouterRole.Active, limit / 2, cancel))
+        if (await WaitForRole(role => role == VirtualRouterRole.Active, limit / 2, cancel))
         {
-            _care.Promoted();
+            _reconciler.Promoted();
             return (Ok, "");
         }
 
-        var why = $"it does not become active: {Words(_process.Role)}";
+        var why = $"it does not become active: {DescribeRole(_process.Role)}";
         if (router.Class == "fenced")
         {
-            _care.EndGrant();
-            await _process.Ask(new RouterOrder(RouterOrderKind.CallBack), cancel);
+            _reconciler.EndGrant();
+            await _process.Send(new RouterOrder(RouterOrderKind.CallBack), cancel);
         }
 
         return (OcfExit.Failed, why);
@@ -137,9 +137,9 @@ internal sealed class RouterInstance : IDisposable
     /// succeeds only after the kernel no longer has the addresses.</summary>
     public async Task<(int Code, string Reason)> Demote(TimeSpan limit, CancellationToken cancel)
     {
-        using var turn = await Turn(cancel);
+        using var turn = await AcquireLock(cancel);
         var router = _router!;
-        _care.EndGrant();
+        _reconciler.EndGrant();
         if (_process.Role is null && !_process.IsAlive())
         {
             return _process.HoldsAddresses(_parameters)
@@ -148,15 +148,15 @@ internal sealed class RouterInstance : IDisposable
                 : (OcfExit.NotRunning, "its process ended");
         }
 
-        _care.OrderedAway(_process.Role);
+        _reconciler.OnDemote(_process.Role);
         var order = new RouterOrder(
             router.Class == "fenced" ? RouterOrderKind.CallBack : RouterOrderKind.Yield);
-        if (await _process.Ask(order, cancel) is { Length: > 0 } error)
+        if (await _process.Send(order, cancel) is { Length: > 0 } error)
         {
             return (OcfExit.Failed, error);
         }
 
-        if (!await Until(role => role is not VirtualRouterRole.Active, limit / 2, cancel))
+        if (!await WaitForRole(role => role is not VirtualRouterRole.Active, limit / 2, cancel))
         {
             return (OcfExit.Failed, "it does not let go");
         }
@@ -168,27 +168,27 @@ internal sealed class RouterInstance : IDisposable
     /// with outdated parameters is stopped.</summary>
     public async Task<(int Code, string Reason)> Probe(CancellationToken cancel)
     {
-        using var turn = await Turn(cancel);
+        using var turn = await AcquireLock(cancel);
         if (!_process.IsAlive())
         {
             return (OcfExit.NotRunning, "");
         }
 
-        if (await _process.Look(cancel) is not { } look)
+        if (await _process.GetStatus(cancel) is not { } look)
         {
             return (OcfExit.Failed, "its process does not answer");
         }
 
         if (!_process.RunsWith(_parameters))
         {
-            return await _process.End(TimeSpan.FromSeconds(5)) is { Length: > 0 } left
+            return await _process.Stop(TimeSpan.FromSeconds(5)) is { Length: > 0 } left
                 ? (OcfExit.Failed, left) : (OcfExit.NotRunning, "");
         }
 
         if (!_isWanted)
         {
             _log(look.Role == VirtualRouterRole.Active ? "finds its process active" : "finds its process");
-            _care.Adopt(_router!, look);
+            _reconciler.Adopt(_router!, look);
             _isWanted = true;
         }
 
@@ -206,7 +206,7 @@ internal sealed class RouterInstance : IDisposable
         }
 
         var isFault = role == VirtualRouterRole.Fault;
-        var reason = isFault ? $"unfit: {Words(role)}" : "";
+        var reason = isFault ? $"unfit: {DescribeRole(role)}" : "";
         if (_router!.Class != "fenced")
         {
             return expected == OcfExit.RunningPromoted
@@ -218,7 +218,7 @@ internal sealed class RouterInstance : IDisposable
         {
             (_, VirtualRouterRole.Active) => (OcfExit.RunningPromoted, ""),
             (true, VirtualRouterRole.Fault) => (OcfExit.DegradedPromoted, reason),
-            (true, _) => (Ok, $"it let go: {Words(role)}"),
+            (true, _) => (Ok, $"it let go: {DescribeRole(role)}"),
             (false, VirtualRouterRole.Fault) => (OcfExit.Degraded, reason),
             _ => (Ok, ""),
         };
@@ -231,8 +231,8 @@ internal sealed class RouterInstance : IDisposable
         _process.Dispose();
     }
 
-    private string Words(VirtualRouterRole? role) =>
-        $"{role?.ToString().ToLowerInvariant() ?? "no answer"} ({Ha.Vrrp.Notify.RoleChange.Words(_process.Cause)})";
+    private string DescribeRole(VirtualRouterRole? role) =>
+        $"{role?.ToString().ToLowerInvariant() ?? "no answer"} ({Ha.Vrrp.Notify.RoleChange.CauseText(_process.Cause)})";
 
     // Polls the kernel until the addresses are gone, instead of trusting the process's report.
     private async Task<(int Code, string Reason)> AwaitRelease(TimeSpan limit, CancellationToken cancel)
@@ -250,12 +250,12 @@ internal sealed class RouterInstance : IDisposable
         return (Ok, "");
     }
 
-    private async Task<bool> Until(Func<VirtualRouterRole?, bool> isSo, TimeSpan limit, CancellationToken cancel)
+    private async Task<bool> WaitForRole(Func<VirtualRouterRole?, bool> isSo, TimeSpan limit, CancellationToken cancel)
     {
         for (var began = _time.GetTimestamp(); _time.GetElapsedTime(began) < limit;)
         {
             // Subscribe before checking the role, so that a change in between is not missed.
-            var news = _process.NextNews(cancel);
+            var news = _process.NextChange(cancel);
             if (isSo(_process.Role))
             {
                 return true;
@@ -274,17 +274,17 @@ internal sealed class RouterInstance : IDisposable
         {
             try
             {
-                var (change, news) = (_facts.NextChange(end), _process.NextNews(end));
+                var (change, news) = (_facts.NextChange(end), _process.NextChange(end));
                 if (_isWanted && _router is { } router)
                 {
-                    using var turn = await Turn(end);
+                    using var turn = await AcquireLock(end);
                     if (_isWanted)
                     {
-                        await _care.Round(router, end);
+                        await _reconciler.Reconcile(router, end);
                     }
                 }
 
-                await Task.WhenAny(change, news, Task.Delay(RouterCare.RoundInterval, _time, end));
+                await Task.WhenAny(change, news, Task.Delay(RouterReconciler.ReconcileInterval, _time, end));
             }
             catch (Exception e) when (e is OperationCanceledException or IOException or UnauthorizedAccessException)
             {
@@ -296,13 +296,13 @@ internal sealed class RouterInstance : IDisposable
         }
     }
 
-    private async Task<IDisposable> Turn(CancellationToken cancel)
+    private async Task<IDisposable> AcquireLock(CancellationToken cancel)
     {
         await _gate.WaitAsync(cancel);
-        return new TurnEnd(_gate);
+        return new LockReleaser(_gate);
     }
 
-    private sealed class TurnEnd(SemaphoreSlim gate) : IDisposable
+    private sealed class LockReleaser(SemaphoreSlim gate) : IDisposable
     {
         public void Dispose() => gate.Release();
     }

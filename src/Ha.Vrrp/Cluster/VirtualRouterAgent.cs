@@ -22,9 +22,9 @@ public sealed class VirtualRouterAgent(
     public static readonly BuiltInAgent Registration = new()
     {
         Metadata = VirtualRouterParameters.Metadata,
-        Make = around => new VirtualRouterAgent(
+        Create = around => new VirtualRouterAgent(
             around.Routers,
-            id => new RouterChild(Path.Combine(around.RunFolder, "vrrp"), id, around.Facts.Self, around.Time),
+            id => new RouterChild(Path.Combine(around.RunDirectory, "vrrp"), id, around.Facts.Self, around.Time),
             around.Time, around.Log),
         CheckFile = (ConfigurationCheck)VirtualRouterChecks.Check + AddressChecks.Of(VirtualRouterParameters.Metadata.Agent, "addresses"),
         Section = VrrpReader.InClusterFile,

@@ -29,7 +29,7 @@ public static class MemberPlanner
         {
             Members =
             [
-                new VrrpMember { Node = node, Priority = RouterWish.BasePriority, Address = own ?? "" },
+                new VrrpMember { Node = node, Priority = RouterTarget.BasePriority, Address = own ?? "" },
                 .. cluster.HasForeignPeers
                     ? [] : others.Select(text => new VrrpMember { Node = text, Address = text }),
             ],
@@ -46,7 +46,7 @@ public static class MemberPlanner
         var (plan, mistakes) = VrrpPlanner.Of(section, node, addressesOf);
         return plan is null
             ? (null, [.. mistakes.Select(text => text.TrimStart(':', ' '))])
-            : (plan with { Routers = [.. plan.Routers.Select(one => Classed(one, cluster))] }, []);
+            : (plan with { Routers = [.. plan.Routers.Select(one => WithClass(one, cluster))] }, []);
     }
 
     /// <summary>Returns true if any of the router's addresses is configured on this host.</summary>
@@ -54,7 +54,7 @@ public static class MemberPlanner
         .Any(address => VrrpAddress.TryParse(address.Text.Split(' ', '/')[0], out var parsed)
             && !parsed.IsNone && InterfaceAddresses.IsSet(parsed));
 
-    private static RouterPlan Classed(RouterPlan plan, ClusterRouter cluster) => plan with
+    private static RouterPlan WithClass(RouterPlan plan, ClusterRouter cluster) => plan with
     {
         Rank = 0,
         Settings = plan.Settings with

@@ -10,7 +10,7 @@ internal sealed class RoutePlanner
 {
     // Automatic rule priorities count down from here, as in keepalived: after typical manual rules, and before the
     // kernel's main and default rules.
-    private const uint LastPlace = 16384;
+    private const uint FirstAutoPriority = 16384;
 
     private readonly List<(VrrpAddressText Text, Route Route)> _routes = [];
     private readonly List<(VrrpAddressText Text, RoutingRule Rule)> _rules = [];
@@ -80,9 +80,9 @@ internal sealed class RoutePlanner
     }
 
     /// <summary>Assigns a unique priority to each rule that has none.</summary>
-    public static IReadOnlyList<RouterPlan> Numbered(IReadOnlyList<RouterPlan> plans)
+    public static IReadOnlyList<RouterPlan> AssignRulePriorities(IReadOnlyList<RouterPlan> plans)
     {
-        var next = new Dictionary<bool, uint> { [false] = LastPlace, [true] = LastPlace };
+        var next = new Dictionary<bool, uint> { [false] = FirstAutoPriority, [true] = FirstAutoPriority };
         return
         [
             .. plans.Select(plan => plan.Settings.Rules.Count == 0 ? plan : plan with

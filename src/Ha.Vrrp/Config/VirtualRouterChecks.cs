@@ -31,7 +31,7 @@ public static class VirtualRouterChecks
                 {
                     CheckNames(primitive, router, known, diagnostics);
                     CheckFencing(configuration, primitive, router, diagnostics);
-                    CheckNumber(primitive, router, seen, diagnostics);
+                    CheckUniqueVrid(primitive, router, seen, diagnostics);
                     seen.Add((primitive, router));
                 }
             }
@@ -93,7 +93,7 @@ public static class VirtualRouterChecks
         }
     }
 
-    private static void CheckNumber(
+    private static void CheckUniqueVrid(
         Primitive primitive, ClusterRouter router, List<(Primitive Primitive, ClusterRouter Router)> seen,
         DiagnosticList diagnostics)
     {

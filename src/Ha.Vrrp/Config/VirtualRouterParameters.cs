@@ -12,8 +12,8 @@ public static class VirtualRouterParameters
 {
     private const int MaxAddresses = 255;
 
-    private static readonly TimeSpan s_leastInterval = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan s_mostInterval = TimeSpan.FromMilliseconds(40_950);
+    private static readonly TimeSpan s_minInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan s_maxInterval = TimeSpan.FromMilliseconds(40_950);
 
     /// <summary>The agent's metadata: its parameters and actions.</summary>
     public static AgentMetadata Metadata { get; } = new()
@@ -77,15 +77,15 @@ public static class VirtualRouterParameters
     /// <param name="id">The resource ID.</param>
     /// <param name="parameters">The parameter values by name.</param>
     /// <returns>The router, or null if there are errors; and all errors.</returns>
-    public static (ClusterRouter? Router, ValueList<ParameterMistake> Mistakes) Read(
+    public static (ClusterRouter? Router, ValueList<ParameterError> Mistakes) Read(
         string id, ValueMap<string> parameters)
     {
-        var from = new ParameterReading(parameters);
-        from.Need("vrid", "write a number from 1 to 255");
-        from.Need("interface", "write the name of an interface");
-        from.Need("addresses", "write addresses = \"192.0.2.1/24\"");
+        var from = new ParameterParser(parameters);
+        from.Require("vrid", "write a number from 1 to 255");
+        from.Require("interface", "write the name of an interface");
+        from.Require("addresses", "write addresses = \"192.0.2.1/24\"");
         var isForeign = from.Flag("foreign", otherwise: false);
-        var unicast = from.Several("unicast");
+        var unicast = from.Items("unicast");
         var router = new VrrpRouter
         {
             Id = id,
@@ -94,7 +94,7 @@ public static class VirtualRouterParameters
             Interface = from.Text("interface"),
             Addresses = AddressesOf(from, "addresses"),
             MoreAddresses = AddressesOf(from, "more_addresses"),
-            Interval = from.Length("advertise_interval", TimeSpan.FromSeconds(1), s_leastInterval, TimeSpan.FromSeconds(255)),
+            Interval = from.Duration("advertise_interval", TimeSpan.FromSeconds(1), s_minInterval, TimeSpan.FromSeconds(255)),
             DownAfter = from.Number("down_after", 2, 255, 3),
             Preempt = from.Flag("preempt", otherwise: false),
             HasVirtualMac = from.Flag("virtual_mac", otherwise: false),
@@ -103,9 +103,9 @@ public static class VirtualRouterParameters
             Checksum = from.Word("checksum", "auto", "auto", "rfc9568", "rfc5798"),
             Password = from.Text("password"),
             Key = from.Text("secret"),
-            TrackedInterfaces = from.Several("track_interfaces"),
+            TrackedInterfaces = from.Items("track_interfaces"),
             Announcements = from.Number("announcements", 1, 10, 5),
-            AnnounceRefresh = from.Length("announce_refresh", TimeSpan.Zero, TimeSpan.Zero, TimeSpan.FromDays(1)),
+            AnnounceRefresh = from.Duration("announce_refresh", TimeSpan.Zero, TimeSpan.Zero, TimeSpan.FromDays(1)),
         };
         var cluster = new ClusterRouter
         {
@@ -116,102 +116,102 @@ public static class VirtualRouterParameters
             KeepsWithoutQuorum = from.Word("without_quorum", "keep", "keep", "yield") == "keep",
             HasForeignPeers = isForeign,
             Priority = from.Number("priority", 1, 254, 240),
-            GrantLength = from.Length(
+            GrantLength = from.Duration(
                 "grant_length", TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(120)),
             Unicast = unicast,
         };
         CheckProtocol(from, router);
         CheckClass(from, cluster);
-        return (from.Mistakes.Count == 0 ? cluster : null, from.Mistakes.ToValueList());
+        return (from.Errors.Count == 0 ? cluster : null, from.Errors.ToValueList());
     }
 
     private static AgentParameter Select(string name, string meaning, string otherwise, params string[] words) =>
         new() { Name = name, Meaning = meaning, Type = "select", Default = otherwise, Words = words.ToValueList() };
 
-    private static void CheckProtocol(ParameterReading from, VrrpRouter router)
+    private static void CheckProtocol(ParameterParser from, VrrpRouter router)
     {
         var interval = router.Interval;
         if (router.Version == 2 && interval.Ticks % TimeSpan.TicksPerSecond != 0)
         {
-            from.Wrong("advertise_interval", "version 2 can say whole seconds, 1s to 255s", "or write version = 3");
+            from.AddError("advertise_interval", "version 2 can say whole seconds, 1s to 255s", "or write version = 3");
         }
-        else if (router.Version == 3 && (interval.Ticks % s_leastInterval.Ticks != 0 || interval > s_mostInterval))
+        else if (router.Version == 3 && (interval.Ticks % s_minInterval.Ticks != 0 || interval > s_maxInterval))
         {
-            from.Wrong("advertise_interval", "version 3 can say whole centiseconds, 10ms to 40950ms", "");
+            from.AddError("advertise_interval", "version 3 can say whole centiseconds, 10ms to 40950ms", "");
         }
 
         var families = router.Addresses.Select(address => IsIpv6(address.Text)).ToList();
         if (router.Version == 2 && families.Contains(true))
         {
-            from.Wrong("version", "version 2 is IPv4's, and there are IPv6 addresses", "write version = 3");
+            from.AddError("version", "version 2 is IPv4's, and there are IPv6 addresses", "write version = 3");
         }
 
         if (families.Contains(true) && !router.Addresses.First(address => IsIpv6(address.Text)).Text
             .StartsWith("fe80:", StringComparison.OrdinalIgnoreCase))
         {
-            from.Wrong(
+            from.AddError(
                 "addresses", "the first IPv6 address must be a link-local one (RFC 9568, section 5.2.9)",
                 "write one such as fe80::10/64 before the others");
         }
 
         if (router.Password.Length > 0 && router.Version == 3)
         {
-            from.Wrong("password", "version 3 has none", "use secret, or version = 2");
+            from.AddError("password", "version 3 has none", "use secret, or version = 2");
         }
         else if (Encoding.UTF8.GetByteCount(router.Password) > VrrpReader.MaxPassword)
         {
-            from.Wrong("password", $"it is longer than {VrrpReader.MaxPassword} octets", "shorten it");
+            from.AddError("password", $"it is longer than {VrrpReader.MaxPassword} octets", "shorten it");
         }
 
         if (router.Key.Length > 0 && !SecretChecks.IsReference(router.Key)
             && Encoding.UTF8.GetByteCount(router.Key) < VrrpReader.MinKey)
         {
-            from.Wrong("secret", $"it is shorter than {VrrpReader.MinKey} octets", "take a long random text");
+            from.AddError("secret", $"it is shorter than {VrrpReader.MinKey} octets", "take a long random text");
         }
     }
 
-    private static void CheckClass(ParameterReading from, ClusterRouter router)
+    private static void CheckClass(ParameterParser from, ClusterRouter router)
     {
         if (router.Class == "bound" && router.BoundTo.Length == 0)
         {
-            from.Wrong("class", "a bound router needs the resource that it is bound to", "write bound_to = RESOURCE");
+            from.AddError("class", "a bound router needs the resource that it is bound to", "write bound_to = RESOURCE");
         }
 
         if (router.Class == "free" && router.BoundTo.Length > 0)
         {
-            from.Wrong(
+            from.AddError(
                 "bound_to", "a free router is bound to nothing", "write class = bound, or track_resources instead");
         }
 
         if (router.HasForeignPeers && router.Class != "free")
         {
-            from.Wrong(
+            from.AddError(
                 "foreign", $"routers outside of the cluster take part in class free alone, and this one is {router.Class}",
                 "remove it, or write class = free");
         }
 
         if (router.Router.Preempt && !router.HasForeignPeers)
         {
-            from.Wrong(
+            from.AddError(
                 "preempt", "among nodes of the cluster the policy engine decides",
                 "remove it; a location constraint for the role Promoted says which node is preferred");
         }
 
         foreach (var address in router.Unicast.Where(text => !IPAddress.TryParse(text, out _)))
         {
-            from.Wrong("unicast", $"'{address}' is no address", "write the addresses of all routers, with commas between");
+            from.AddError("unicast", $"'{address}' is no address", "write the addresses of all routers, with commas between");
         }
 
         if (router.Unicast.Count == 1)
         {
-            from.Wrong("unicast", "it names one address", "write the addresses of all routers, ours among them");
+            from.AddError("unicast", "it names one address", "write the addresses of all routers, ours among them");
         }
     }
 
-    private static ValueList<RouterTrack> TracksOf(ParameterReading from)
+    private static ValueList<RouterTrack> TracksOf(ParameterParser from)
     {
         var tracks = new List<RouterTrack>();
-        foreach (var text in from.Several("track_resources"))
+        foreach (var text in from.Items("track_resources"))
         {
             var parts = text.Split(':');
             if (parts.Length == 1)
@@ -226,7 +226,7 @@ public static class VirtualRouterParameters
             }
             else
             {
-                from.Wrong(
+                from.AddError(
                     "track_resources", $"'{text}' is no resource with a weight",
                     "write RESOURCE, or RESOURCE:-50 for what a node without it is worth less");
             }
@@ -235,9 +235,9 @@ public static class VirtualRouterParameters
         return tracks.ToValueList();
     }
 
-    private static ValueList<VrrpAddressText> AddressesOf(ParameterReading from, string name)
+    private static ValueList<VrrpAddressText> AddressesOf(ParameterParser from, string name)
     {
-        var texts = from.Several(name);
+        var texts = from.Items(name);
         foreach (var text in texts)
         {
             var words = text.Split(' ', StringSplitOptions.RemoveEmptyEntries);
@@ -246,23 +246,23 @@ public static class VirtualRouterParameters
             if (!isShaped || parts.Length > 2 || !IPAddress.TryParse(parts[0], out var address)
                 || !parts[0].Any(letter => letter is '.' or ':'))
             {
-                from.Wrong(name, $"'{text}' is no address", "write 192.0.2.1/24, or 192.0.2.1/24 dev eth1");
+                from.AddError(name, $"'{text}' is no address", "write 192.0.2.1/24, or 192.0.2.1/24 dev eth1");
             }
             else if (parts.Length == 2 && !IsPrefix(parts[1], address))
             {
-                from.Wrong(name, $"'{text}' has no right length of its network", "write 1 to 32 after the /, of IPv6 1 to 128");
+                from.AddError(name, $"'{text}' has no right length of its network", "write 1 to 32 after the /, of IPv6 1 to 128");
             }
         }
 
         if (texts.Count > MaxAddresses)
         {
-            from.Wrong(name, $"there are more than {MaxAddresses}", "put the others into more_addresses");
+            from.AddError(name, $"there are more than {MaxAddresses}", "put the others into more_addresses");
         }
 
         foreach (var twice in texts.GroupBy(text => text.Split(' ', '/')[0], StringComparer.Ordinal)
             .Where(group => group.Count() > 1))
         {
-            from.Wrong(name, $"'{twice.Key}' is there twice", "remove one");
+            from.AddError(name, $"'{twice.Key}' is there twice", "remove one");
         }
 
         return texts.Select(text => new VrrpAddressText(text, Origin.None)).ToValueList();

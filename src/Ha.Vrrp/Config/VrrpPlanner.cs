@@ -51,13 +51,13 @@ public static class VrrpPlanner
                 + $"{string.Join(", ", known)}; name it with --name");
         }
 
-        CheckNumbers(routers, mistakes);
+        CheckDuplicateVrids(routers, mistakes);
         if (mistakes.Count > 0)
         {
             return (null, mistakes);
         }
 
-        var (ordered, groups) = GroupsOf(RoutePlanner.Numbered(routers));
+        var (ordered, groups) = GroupsOf(RoutePlanner.AssignRulePriorities(routers));
         return (new VrrpPlan(ordered, checks, groups, section.Alerts), mistakes);
     }
 
@@ -366,7 +366,7 @@ public static class VrrpPlanner
         }
     }
 
-    private static void CheckNumbers(IReadOnlyList<RouterPlan> routers, List<string> mistakes)
+    private static void CheckDuplicateVrids(IReadOnlyList<RouterPlan> routers, List<string> mistakes)
     {
         foreach (var same in routers.GroupBy(plan =>
             (plan.Settings.Interface, plan.Settings.IsIpv6, plan.Settings.Vrid)).Where(group => group.Count() > 1))

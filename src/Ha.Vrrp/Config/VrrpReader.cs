@@ -15,10 +15,10 @@ public static class VrrpReader
     /// <summary>The minimum length of the key that signs advertisements, in bytes.</summary>
     public const int MinKey = 16;
 
-    private static readonly TimeSpan s_leastInterval = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan s_mostInterval = TimeSpan.FromMilliseconds(40_950);
+    private static readonly TimeSpan s_minInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan s_maxInterval = TimeSpan.FromMilliseconds(40_950);
     private static readonly string[] s_roles = ["active", "backup", "fault", "stopped"];
-    private static readonly TimeSpan s_mostIntervalOfVersion2 = TimeSpan.FromSeconds(255);
+    private static readonly TimeSpan s_maxIntervalOfVersion2 = TimeSpan.FromSeconds(255);
 
     /// <summary>The <c>vrrp</c> section in a cluster's configuration file, where it is validated but has no
     /// effect.</summary>
@@ -87,7 +87,7 @@ public static class VrrpReader
 
         var ids = routers.Select(router => router.Id).ToList();
         var groups = vrrp.Objects("sync-groups").Select(item => GroupOf(item.Id, item.Body, ids)).ToList();
-        RefuseTwice(vrrp, groups);
+        CheckOneGroupPerRouter(vrrp, groups);
         var alerts = vrrp.Object("alerts") is { } scope ? AlertsOf(scope) : new VrrpAlerts();
         vrrp.RejectOthers(VrrpSchema.Root);
         return new VrrpSection
@@ -147,10 +147,10 @@ public static class VrrpReader
 
     private static VrrpRouter RouterOf(string id, FileScope scope, IReadOnlyList<string> checks, string user)
     {
-        NeedOf(scope, "vrid", "write a number from 1 to 255");
-        NeedOf(scope, "interface", "write the name of an interface");
-        NeedOf(scope, "addresses", "write addresses = [\"192.0.2.1/24\"]");
-        NeedOf(scope, "members", "write members { NODE { priority = 100 } }");
+        Require(scope, "vrid", "write a number from 1 to 255");
+        Require(scope, "interface", "write the name of an interface");
+        Require(scope, "addresses", "write addresses = [\"192.0.2.1/24\"]");
+        Require(scope, "members", "write members { NODE { priority = 100 } }");
         var track = scope.Object("track");
         var announcement = scope.Object("garp");
         var router = new VrrpRouter
@@ -195,7 +195,7 @@ public static class VrrpReader
             Places = ValueMap<Origin>.Of(scope.Fields.Select(field =>
                 KeyValuePair.Create(field.Name, FileScope.OriginOf(field.Value.At)))),
         };
-        CheckTogether(scope, router);
+        CheckCombinations(scope, router);
         scope.RejectOthers(VrrpSchema.Router);
         track?.RejectOthers(VrrpSchema.Track);
         announcement?.RejectOthers(VrrpSchema.Announcement);
@@ -203,38 +203,38 @@ public static class VrrpReader
     }
 
     // Checks the rules that involve several keys. Each key has already been validated on its own.
-    private static void CheckTogether(FileScope scope, VrrpRouter router)
+    private static void CheckCombinations(FileScope scope, VrrpRouter router)
     {
         var interval = router.Interval;
         var says = $"{scope.Join("advertise-interval")} is '{HoconUnits.Show(interval)}'";
-        if (router.Version == 2 && (interval.Ticks % TimeSpan.TicksPerSecond != 0 || interval > s_mostIntervalOfVersion2
+        if (router.Version == 2 && (interval.Ticks % TimeSpan.TicksPerSecond != 0 || interval > s_maxIntervalOfVersion2
             || interval == TimeSpan.Zero))
         {
-            Wrong(scope, "advertise-interval", $"{says}: version 2 can say whole seconds, 1s to 255s", "or use version = 3");
+            ReportError(scope, "advertise-interval", $"{says}: version 2 can say whole seconds, 1s to 255s", "or use version = 3");
         }
-        else if (router.Version == 3 && (interval.Ticks % s_leastInterval.Ticks != 0 || interval < s_leastInterval
-            || interval > s_mostInterval))
+        else if (router.Version == 3 && (interval.Ticks % s_minInterval.Ticks != 0 || interval < s_minInterval
+            || interval > s_maxInterval))
         {
-            Wrong(scope, "advertise-interval", $"{says}: version 3 can say whole centiseconds, 10ms to 40950ms", "");
+            ReportError(scope, "advertise-interval", $"{says}: version 3 can say whole centiseconds, 10ms to 40950ms", "");
         }
 
         if (router.Password.Length > 0 && router.Version == 3)
         {
-            Wrong(scope, "password", $"{scope.Path} has a password, and version 3 has none", "use version = 2, or a key");
+            ReportError(scope, "password", $"{scope.Path} has a password, and version 3 has none", "use version = 2, or a key");
         }
         else if (Encoding.UTF8.GetByteCount(router.Password) > MaxPassword)
         {
-            Wrong(scope, "password", $"{scope.Join("password")} is longer than {MaxPassword} octets", "shorten it on all members");
+            ReportError(scope, "password", $"{scope.Join("password")} is longer than {MaxPassword} octets", "shorten it on all members");
         }
 
         if (router.Key.Length > 0 && Encoding.UTF8.GetByteCount(router.Key) < MinKey)
         {
-            Wrong(scope, "key", $"{scope.Join("key")} is shorter than {MinKey} octets", "take a long random text");
+            ReportError(scope, "key", $"{scope.Join("key")} is shorter than {MinKey} octets", "take a long random text");
         }
 
         if (!router.IsUnicast && !router.Peers.IsEmpty)
         {
-            Wrong(scope, "peers", $"{scope.Path} has peers, and its transport is multicast", "write transport = unicast");
+            ReportError(scope, "peers", $"{scope.Path} has peers, and its transport is multicast", "write transport = unicast");
         }
 
         foreach (var (key, command) in router.NotifyOf.Select(role => ($"notify-{role.Key}", role.Value))
@@ -242,7 +242,7 @@ public static class VrrpReader
         {
             if (!command.IsEmpty && !command[0].StartsWith('/'))
             {
-                Wrong(scope, key, $"{scope.Join(key)} begins with '{command[0]}'", "write the whole path of the program");
+                ReportError(scope, key, $"{scope.Join(key)} begins with '{command[0]}'", "write the whole path of the program");
             }
         }
     }
@@ -254,7 +254,7 @@ public static class VrrpReader
         if (text.Length > 0 && (text.Split(':') is not [{ Length: > 0 }, ..] and not [_, { Length: > 0 }]
             || text.Split(':').Any(part => NameChecks.Problem(part) is not null)))
         {
-            Wrong(scope, name, $"{scope.Join(name)} is '{text}'", "write USER or USER:GROUP");
+            ReportError(scope, name, $"{scope.Join(name)} is '{text}'", "write USER or USER:GROUP");
         }
 
         return text;
@@ -277,7 +277,7 @@ public static class VrrpReader
 
     private static VrrpSyncGroup GroupOf(string id, FileScope scope, IReadOnlyList<string> routers)
     {
-        NeedOf(scope, "routers", "write routers = [ID, ID]");
+        Require(scope, "routers", "write routers = [ID, ID]");
         var group = new VrrpSyncGroup(id, Known(scope, "routers", routers, "router"), scope.At);
         scope.RejectOthers(VrrpSchema.SyncGroup);
         return group;
@@ -296,19 +296,19 @@ public static class VrrpReader
         if (alerts.Webhook.Length > 0 && !(Uri.TryCreate(alerts.Webhook, UriKind.Absolute, out var address)
             && address.Scheme is "http" or "https"))
         {
-            Wrong(scope, "webhook", $"{scope.Join("webhook")} is '{alerts.Webhook}'", "write http://... or https://...");
+            ReportError(scope, "webhook", $"{scope.Join("webhook")} is '{alerts.Webhook}'", "write http://... or https://...");
         }
 
         if (alerts.SmtpServer.Length > 0 && (alerts.SmtpFrom.Length == 0 || alerts.SmtpTo.IsEmpty))
         {
-            Wrong(scope, "smtp-server", $"{scope.Path} names a mail server", "write smtp-from and smtp-to, too");
+            ReportError(scope, "smtp-server", $"{scope.Path} names a mail server", "write smtp-from and smtp-to, too");
         }
 
         scope.RejectOthers(VrrpSchema.Alerts);
         return alerts;
     }
 
-    private static void RefuseTwice(FileScope vrrp, IReadOnlyList<VrrpSyncGroup> groups)
+    private static void CheckOneGroupPerRouter(FileScope vrrp, IReadOnlyList<VrrpSyncGroup> groups)
     {
         foreach (var pair in groups.SelectMany(group => group.Routers.Select(router => (router, group)))
             .GroupBy(pair => pair.router, StringComparer.Ordinal).Where(several => several.Count() > 1))
@@ -370,13 +370,13 @@ public static class VrrpReader
             return length;
         }
 
-        Wrong(
+        ReportError(
             scope, name, $"{scope.Join(name)} is '{HoconUnits.Show(length)}'",
             $"write a length from {HoconUnits.Show(least)} to {HoconUnits.Show(most)}");
         return null;
     }
 
-    private static void NeedOf(FileScope scope, string name, string what)
+    private static void Require(FileScope scope, string name, string what)
     {
         if (scope.Raw(name) is null)
         {
@@ -384,6 +384,6 @@ public static class VrrpReader
         }
     }
 
-    private static void Wrong(FileScope scope, string name, string what, string fix) =>
+    private static void ReportError(FileScope scope, string name, string what, string fix) =>
         scope.Diagnostics.Error("HA2011", scope.PlaceOf(name), what, fix);
 }

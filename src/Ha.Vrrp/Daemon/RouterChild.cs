@@ -18,11 +18,11 @@ internal sealed class RouterChild : IRouterProcess
     private static readonly TimeSpan s_beginInterval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan s_leaseTimeout = TimeSpan.FromSeconds(4);
 
-    private readonly string _folder;
+    private readonly string _directory;
     private readonly string _resource;
     private readonly string _node;
     private readonly TimeProvider _time;
-    private readonly RouterLine _line;
+    private readonly ControlClient _client;
     private readonly CancellationTokenSource _end = new();
     private readonly Dictionary<string, VirtualRouterRole> _roles = new(StringComparer.Ordinal);
     private TaskCompletionSource _news = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -37,8 +37,8 @@ internal sealed class RouterChild : IRouterProcess
     /// <param name="time">The clock.</param>
     public RouterChild(string folder, string resource, string node, TimeProvider time)
     {
-        (_folder, _resource, _node, _time) = (folder, resource, node, time);
-        _line = new RouterLine(Control);
+        (_directory, _resource, _node, _time) = (folder, resource, node, time);
+        _client = new ControlClient(Control);
         _ = Task.Run(() => Watch(_end.Token));
     }
 
@@ -48,17 +48,18 @@ internal sealed class RouterChild : IRouterProcess
     /// <inheritdoc/>
     public RoleCause Cause => (RoleCause)Volatile.Read(ref _cause);
 
-    private string Control => Path.Combine(_folder, $"{_resource}.sock");
+    private string Control => Path.Combine(_directory, $"{_resource}.sock");
 
-    private string ParameterFile => Path.Combine(_folder, $"{_resource}.json");
+    private string ParameterFile => Path.Combine(_directory, $"{_resource}.json");
 
     /// <inheritdoc/>
     public string Check(ValueMap<string> parameters) => PlanOf(parameters).Mistake;
 
     /// <inheritdoc/>
-    public async Task<string> Begin(ValueMap<string> parameters, TimeSpan limit, CancellationToken cancel)
+    public async Task<string> Start(ValueMap<string> parameters, TimeSpan limit, CancellationToken cancel)
     {
-        Directory.CreateDirectory(_folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        Directory.CreateDirectory(
+            _directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         await File.WriteAllTextAsync(ParameterFile, TextOf(parameters), cancel);
         File.SetUnixFileMode(ParameterFile, UnixFileMode.UserRead | UnixFileMode.UserWrite);
         var start = new ProcessStartInfo("/usr/bin/setsid") { UseShellExecute = false, WorkingDirectory = "/" };
@@ -102,12 +103,12 @@ internal sealed class RouterChild : IRouterProcess
     }
 
     /// <inheritdoc/>
-    public async Task<string> End(TimeSpan limit)
+    public async Task<string> Stop(TimeSpan limit)
     {
         using var patience = new CancellationTokenSource(limit / 2, _time);
         try
         {
-            await _line.Ask(new VrrpRequest { Do = "end" }, patience.Token);
+            await _client.Send(new VrrpRequest { Do = "end" }, patience.Token);
         }
         catch (OperationCanceledException)
         {
@@ -157,25 +158,25 @@ internal sealed class RouterChild : IRouterProcess
         VirtualRouterParameters.Read(_resource, parameters).Router is { } cluster && MemberPlanner.IsHeld(cluster);
 
     /// <inheritdoc/>
-    public async Task<RouterLook?> Look(CancellationToken cancel)
+    public async Task<RouterStatus?> GetStatus(CancellationToken cancel)
     {
-        var (text, _) = await _line.Ask(new VrrpRequest { Do = "show" }, cancel);
+        var (text, _) = await _client.Send(new VrrpRequest { Do = "show" }, cancel);
         var reply = text is null ? null : JsonSerializer.Deserialize(text, VrrpJson.Default.VrrpReply);
         if (reply is not { Routers: [var first, ..] and var all })
         {
             return null;
         }
 
-        return new RouterLook(
-            Together(all.Select(router => RoleOf(router.Role))), all.Any(router => router.Holds), first.Epoch,
+        return new RouterStatus(
+            CombineRoles(all.Select(router => RoleOf(router.Role))), all.Any(router => router.Holds), first.Epoch,
             TimeSpan.FromMilliseconds(first.GrantMs), first.Counters.GetValueOrDefault("became-active"),
             first.ActivePeer, first.Source);
     }
 
     /// <inheritdoc/>
-    public async Task<string> Ask(RouterOrder order, CancellationToken cancel)
+    public async Task<string> Send(RouterOrder order, CancellationToken cancel)
     {
-        var (text, error) = await _line.Ask(
+        var (text, error) = await _client.Send(
             new VrrpRequest
             {
                 Do = order.Kind switch
@@ -200,13 +201,13 @@ internal sealed class RouterChild : IRouterProcess
     }
 
     /// <inheritdoc/>
-    public Task NextNews(CancellationToken cancel) => Volatile.Read(ref _news).Task.WaitAsync(cancel);
+    public Task NextChange(CancellationToken cancel) => Volatile.Read(ref _news).Task.WaitAsync(cancel);
 
     /// <inheritdoc/>
     public void Dispose()
     {
         _end.Cancel();
-        _line.Dispose();
+        _client.Dispose();
     }
 
     /// <summary>Builds the plan that the process would run with these parameters, or returns an error
@@ -317,21 +318,21 @@ internal sealed class RouterChild : IRouterProcess
             _roles[router.Id] = RoleOf(router.Role);
         }
 
-        Tell();
+        PublishRole();
         while (await reader.ReadLineAsync(end) is { } line)
         {
             if (JsonSerializer.Deserialize(line, VrrpJson.Default.VrrpEventReply) is { Event: "role" } what)
             {
                 _roles[what.Router] = RoleOf(what.To);
                 Volatile.Write(ref _cause, (int)what.Code);
-                Tell();
+                PublishRole();
             }
         }
     }
 
-    private void Tell()
+    private void PublishRole()
     {
-        Volatile.Write(ref _role, (int)Together(_roles.Values));
+        Volatile.Write(ref _role, (int)CombineRoles(_roles.Values));
         Raise();
     }
 
@@ -340,7 +341,7 @@ internal sealed class RouterChild : IRouterProcess
 
     // Combines the roles of the IPv4 and IPv6 instances: Fault if either has a fault, and Active only if all are
     // active.
-    private static VirtualRouterRole Together(IEnumerable<VirtualRouterRole> roles)
+    private static VirtualRouterRole CombineRoles(IEnumerable<VirtualRouterRole> roles)
     {
         var all = roles.ToList();
         return all.Contains(VirtualRouterRole.Fault) ? VirtualRouterRole.Fault

@@ -12,9 +12,9 @@ namespace Ha.Vrrp.Daemon;
 /// response is one line of JSON. Only root can connect.</summary>
 internal sealed class VrrpControl : IDisposable
 {
-    private const int LongestLine = 4096;
-    private const int MostWatchers = 16;
-    private const int MostWaiting = 64;
+    private const int MaxLineLength = 4096;
+    private const int MaxWatchers = 16;
+    private const int MaxQueuedEvents = 64;
     private const int Backlog = 16;
 
     private readonly string _path;
@@ -34,7 +34,7 @@ internal sealed class VrrpControl : IDisposable
             Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
             if (File.Exists(path))
             {
-                RefuseSecond(path);
+                ThrowIfInUse(path);
                 File.Delete(path);
             }
 
@@ -57,18 +57,18 @@ internal sealed class VrrpControl : IDisposable
 
     /// <summary>Sends an event to all watching clients. The event is dropped for a client whose queue is
     /// full.</summary>
-    public void Tell(in LinkEvent what, string router)
+    public void Broadcast(in VrrpLinkEvent what, string router)
     {
         if (_watchers.IsEmpty)
         {
             return;
         }
 
-        var isRole = what.Kind == LinkEventKind.Became;
+        var isRole = what.Kind == VrrpLinkEventKind.Became;
         var reply = new VrrpEventReply(
-            isRole ? "role" : "note", router, isRole ? RoleChange.Word(what.From) : "",
-            isRole ? RoleChange.Word(what.To) : "", isRole ? RoleChange.Words(what.Cause) : "", what.Number, what.At / 1e9,
-            isRole ? "" : VrrpProcess.WordsOf(what.Note), what.Cause);
+            isRole ? "role" : "note", router, isRole ? RoleChange.RoleName(what.From) : "",
+            isRole ? RoleChange.RoleName(what.To) : "", isRole ? RoleChange.CauseText(what.Cause) : "", what.Number, what.At / 1e9,
+            isRole ? "" : VrrpProcess.Describe(what.Note), what.Cause);
         var line = JsonSerializer.Serialize(reply, VrrpJson.Default.VrrpEventReply);
         foreach (var queue in _watchers.Values)
         {
@@ -87,7 +87,7 @@ internal sealed class VrrpControl : IDisposable
         }
     }
 
-    private static void RefuseSecond(string path)
+    private static void ThrowIfInUse(string path)
     {
         using var probe = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
@@ -128,7 +128,7 @@ internal sealed class VrrpControl : IDisposable
             using var writer = new StreamWriter(stream) { AutoFlush = true, NewLine = "\n" };
             while (reader.ReadLine() is { } line)
             {
-                if (line.Length > LongestLine)
+                if (line.Length > MaxLineLength)
                 {
                     writer.WriteLine(Text(new VrrpAnswer(false, "the request is too long")));
                     return;
@@ -143,7 +143,7 @@ internal sealed class VrrpControl : IDisposable
 
                 writer.WriteLine(request is null
                     ? Text(new VrrpAnswer(false, "a request is a JSON object such as {\"do\":\"show\"}"))
-                    : Answer(request));
+                    : Handle(request));
             }
         }
         catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException)
@@ -154,13 +154,13 @@ internal sealed class VrrpControl : IDisposable
 
     private void Watch(Socket client, StreamWriter writer)
     {
-        if (_watchers.Count >= MostWatchers)
+        if (_watchers.Count >= MaxWatchers)
         {
             writer.WriteLine(Text(new VrrpAnswer(false, "too many watch already")));
             return;
         }
 
-        using var queue = new BlockingCollection<string>(MostWaiting);
+        using var queue = new BlockingCollection<string>(MaxQueuedEvents);
         _watchers[client] = queue;
         try
         {
@@ -176,7 +176,7 @@ internal sealed class VrrpControl : IDisposable
         }
     }
 
-    private string Answer(VrrpRequest request)
+    private string Handle(VrrpRequest request)
     {
         if (request.Do == "show")
         {
@@ -191,7 +191,7 @@ internal sealed class VrrpControl : IDisposable
             }
             else
             {
-                _process.TrackOutside(request.Number, request.Weight);
+                _process.SetClusterTracking(request.Number, request.Weight);
             }
 
             return Text(new VrrpAnswer(true, ""));
@@ -211,7 +211,7 @@ internal sealed class VrrpControl : IDisposable
             return Text(new VrrpAnswer(false, $"'{request.Do}' is nothing that can be asked"));
         }
 
-        return Text(routers.All(router => _process.Tell(router, what))
+        return Text(routers.All(router => _process.Post(router, what))
             ? new VrrpAnswer(true, "") : new VrrpAnswer(false, "the real-time thread's queue is full"));
     }
 

@@ -25,7 +25,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
     private readonly ConsoleLog _log;
     private readonly VrrpLink _link;
     private readonly TrackWatch _tracks;
-    private readonly RoleNotices _notices;
+    private readonly RoleNotifier _notices;
     private readonly VrrpControl _control;
     private readonly Dictionary<(int Router, int Reason), long> _discardLoggedAt = [];
     private readonly Dictionary<int, ((int Faults, int Weight) Own, (int Faults, int Weight) Cluster)> _tracked = [];
@@ -40,7 +40,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
     /// <param name="log">The log.</param>
     /// <param name="board">The memory shared with the guard process; null if there is no guard.</param>
     /// <exception cref="LinkException">A socket or interface cannot be set up.</exception>
-    public VrrpProcess(string host, VrrpPlan plan, string socket, ConsoleLog log, GuardBoard? board = null)
+    public VrrpProcess(string host, VrrpPlan plan, string socket, ConsoleLog log, GuardSharedMemory? board = null)
     {
         (_host, _plan, _log) = (host, plan, log);
 
@@ -48,7 +48,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
         _control = new VrrpControl(socket, this);
         try
         {
-            _link = new VrrpLink(plan, MemoryOf(socket), board);
+            _link = new VrrpLink(plan, SavedSettingsPath(socket), board);
         }
         catch
         {
@@ -57,13 +57,13 @@ internal sealed class VrrpProcess : IAsyncDisposable
         }
 
         _tracks = new TrackWatch(
-            plan, (router, faults, weight) => TellTracked(router, (faults, weight), null),
+            plan, (router, faults, weight) => UpdateTracking(router, (faults, weight), null),
             text => _log.Write(LogLevel.WarningLevel, "track", text));
-        _notices = new RoleNotices(plan, host, text => _log.Write(LogLevel.WarningLevel, "notify", text));
+        _notices = new RoleNotifier(plan, host, text => _log.Write(LogLevel.WarningLevel, "notify", text));
     }
 
     /// <summary>Returns the path of the file that saves the original kernel settings.</summary>
-    public static string MemoryOf(string socket) => $"{socket}.before";
+    public static string SavedSettingsPath(string socket) => $"{socket}.before";
 
     /// <summary>True if the process is exiting in order to be restarted, because a network interface was
     /// recreated.</summary>
@@ -73,17 +73,17 @@ internal sealed class VrrpProcess : IAsyncDisposable
     public VrrpPlan Plan => _plan;
 
     /// <summary>Queues an event for a router. Returns false if the real-time thread's queue is full.</summary>
-    public bool Tell(int router, in VirtualRouterEvent what) => _link.Tell(router, what);
+    public bool Post(int router, in VirtualRouterEvent what) => _link.Enqueue(router, what);
 
     /// <summary>Sets the state of the cluster resources that the routers track, which is added to the results of their
     /// own checks.</summary>
     /// <param name="faults">The number of tracked resources that are down.</param>
     /// <param name="weight">The adjustment to the routers' priorities.</param>
-    public void TrackOutside(int faults, int weight)
+    public void SetClusterTracking(int faults, int weight)
     {
         for (var router = 0; router < _plan.Routers.Count; router++)
         {
-            TellTracked(router, null, (faults, weight));
+            UpdateTracking(router, null, (faults, weight));
         }
     }
 
@@ -104,16 +104,16 @@ internal sealed class VrrpProcess : IAsyncDisposable
         }
 
         // The result is ignored; the router loop reports if real-time priority is denied.
-        _ = RealTime.PreferAll();
+        _ = RealTime.ReniceAllThreads();
         GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
-        if (!_link.IsAwaited)
+        if (!_link.IsGuardHolding)
         {
             RealTime.Prepare();
             _ = View();
         }
 
-        await _tracks.First();
-        _events = new Thread(TakeEvents) { IsBackground = true, Name = "events" };
+        await _tracks.RunInitialChecks();
+        _events = new Thread(ProcessEvents) { IsBackground = true, Name = "events" };
         _events.Start();
         _link.Start();
         RealTime.Prepare();
@@ -132,7 +132,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
     {
         _control.Dispose();
         await _tracks.DisposeAsync();
-        _link.Leave();
+        _link.HandOver();
         _link.End();
         _isEnding = true;
         _link.Wake();
@@ -141,19 +141,19 @@ internal sealed class VrrpProcess : IAsyncDisposable
         await _notices.DisposeAsync();
     }
 
-    private void TellTracked(int router, (int Faults, int Weight)? checks, (int Faults, int Weight)? outside)
+    private void UpdateTracking(int router, (int Faults, int Weight)? checks, (int Faults, int Weight)? outside)
     {
         lock (_tracked)
         {
             var (own, cluster) = _tracked.GetValueOrDefault(router);
             (own, cluster) = (checks ?? own, outside ?? cluster);
             _tracked[router] = (own, cluster);
-            _ = _link.Tell(
+            _ = _link.Enqueue(
                 router, VirtualRouterEvent.TrackerChanged(own.Faults + cluster.Faults, own.Weight + cluster.Weight));
         }
     }
 
-    private void TakeEvents()
+    private void ProcessEvents()
     {
         var verifyAt = VrrpLink.Now + (s_verifyInterval.Ticks * 100);
         var isPriorityTold = false;
@@ -162,7 +162,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
             var isLast = _isEnding;
             while (_link.TryTake(out var what))
             {
-                Take(what);
+                HandleEvent(what);
             }
 
             if (isLast)
@@ -196,48 +196,48 @@ internal sealed class VrrpProcess : IAsyncDisposable
         }
     }
 
-    private void Take(in LinkEvent what)
+    private void HandleEvent(in VrrpLinkEvent what)
     {
-        var id = what.Kind is LinkEventKind.Link or LinkEventKind.Addresses ? "" : _plan.Routers[what.Router].Settings.Id;
+        var id = what.Kind is VrrpLinkEventKind.Link or VrrpLinkEventKind.Addresses ? "" : _plan.Routers[what.Router].Settings.Id;
         switch (what.Kind)
         {
-            case LinkEventKind.Became:
-                TakeRole(what);
+            case VrrpLinkEventKind.Became:
+                HandleRoleChange(what);
                 break;
-            case LinkEventKind.Note:
-                _log.Write(LevelOf(what.Note), id, WordsOf(what.Note));
-                _control.Tell(what, id);
+            case VrrpLinkEventKind.Note:
+                _log.Write(LevelOf(what.Note), id, Describe(what.Note));
+                _control.Broadcast(what, id);
                 break;
-            case LinkEventKind.Discarded when IsNews(what):
+            case VrrpLinkEventKind.Discarded when ShouldLog(what):
                 _log.Write(
                     LogLevel.WarningLevel, id, $"an advert of {what.Address} is not taken: {((VrrpDiscard)what.Number).ToString().ToLowerInvariant()}");
                 break;
-            case LinkEventKind.Conflict:
+            case VrrpLinkEventKind.Conflict:
                 _log.Write(LogLevel.WarningLevel, id, $"somebody else says that {what.Address} is theirs; announced again");
                 break;
-            case LinkEventKind.Restored:
+            case VrrpLinkEventKind.Restored:
                 _log.Write(LogLevel.WarningLevel, id, $"somebody took {what.Address} away; it is set again");
                 break;
-            case LinkEventKind.Refused:
+            case VrrpLinkEventKind.Refused:
                 _log.Write(
                     LogLevel.ErrorLevel, id, string.Create(
                         CultureInfo.InvariantCulture, $"the kernel does not change {what.Address}: error {what.Number}"));
                 break;
-            case LinkEventKind.RouteRefused:
+            case VrrpLinkEventKind.RouteRefused:
                 _log.Write(
                     LogLevel.ErrorLevel, id, string.Create(
                         CultureInfo.InvariantCulture,
                         $"the kernel does not change '{_plan.Routers[what.Router].Settings.RouteTexts[(int)what.Length]}': error {what.Number}"));
                 break;
-            case LinkEventKind.Link:
+            case VrrpLinkEventKind.Link:
                 _log.Write(
                     LogLevel.WarningLevel, "link", string.Create(
                         CultureInfo.InvariantCulture, $"interface number {what.Router} {(what.Number == 1 ? "carries" : "is down")}"));
                 break;
-            case LinkEventKind.Addresses:
-                _link.LookAtAddresses();
+            case VrrpLinkEventKind.Addresses:
+                _link.RefreshSourceAddresses();
                 break;
-            case LinkEventKind.SendFailed when IsNews(what):
+            case VrrpLinkEventKind.SendFailed when ShouldLog(what):
                 _log.Write(
                     LogLevel.WarningLevel, id, string.Create(
                         CultureInfo.InvariantCulture, $"an advert was not sent: error {what.Number}"));
@@ -245,7 +245,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
         }
     }
 
-    private void TakeRole(in LinkEvent what)
+    private void HandleRoleChange(in VrrpLinkEvent what)
     {
         var state = _link.StateOf(what.Router);
         var settings = _plan.Routers[what.Router].Settings;
@@ -255,14 +255,14 @@ internal sealed class VrrpProcess : IAsyncDisposable
             DateTimeOffset.UtcNow);
 #pragma warning restore RS0030
         _log.Write(LogLevel.InfoLevel, "role", change.ToString());
-        _notices.Tell(what.Router, change);
-        _control.Tell(what, settings.Id);
+        _notices.Enqueue(what.Router, change);
+        _control.Broadcast(what, settings.Id);
     }
 
     // Rate-limits logging to one line in each interval for the same router and reason.
-    private bool IsNews(in LinkEvent what)
+    private bool ShouldLog(in VrrpLinkEvent what)
     {
-        var key = (what.Router, what.Kind == LinkEventKind.Discarded ? what.Number : -what.Number);
+        var key = (what.Router, what.Kind == VrrpLinkEventKind.Discarded ? what.Number : -what.Number);
         if (_discardLoggedAt.TryGetValue(key, out var at) && what.At - at < s_discardLogInterval.Ticks * 100)
         {
             return false;
@@ -279,7 +279,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
     };
 
     /// <summary>Returns the log text for a router's note.</summary>
-    internal static string WordsOf(VirtualRouterNote note) => note switch
+    internal static string Describe(VirtualRouterNote note) => note switch
     {
         VirtualRouterNote.LowerActive => "a lower router thinks that it is active, too",
         VirtualRouterNote.SecondOwner => "another router says that it owns the addresses (priority 255)",

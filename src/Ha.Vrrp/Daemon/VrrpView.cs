@@ -22,7 +22,7 @@ internal static class VrrpView
             Host = host,
             Routers = [.. plan.Routers.Index().Select(item => RouterOf(plan, item.Index, link, checks, now))],
             Timing = TimingOf(link),
-            Foreign = link.Strangers,
+            Foreign = link.UnmatchedPackets,
         };
 
     /// <summary>Formats the routers as a table, for <c>ha vrrp ls</c>.</summary>
@@ -33,7 +33,7 @@ internal static class VrrpView
         foreach (var router in reply.Routers)
         {
             text.Append(CultureInfo.InvariantCulture,
-                $"{router.Id,-20} {router.Role,-8} {router.Priority,8}  {router.Vrid,4}  {router.Interface,-15}  {Length(router.Since),-10}  {string.Join(' ', router.Addresses)}\n");
+                $"{router.Id,-20} {router.Role,-8} {router.Priority,8}  {router.Vrid,4}  {router.Interface,-15}  {FormatDuration(router.Since),-10}  {string.Join(' ', router.Addresses)}\n");
         }
 
         return text.ToString();
@@ -45,7 +45,7 @@ internal static class VrrpView
         var text = new StringBuilder();
         var peer = router.ActivePeer.Length > 0 ? $"{router.ActivePeer} (priority {router.ActivePriority})" : "none heard";
         text.Append(CultureInfo.InvariantCulture, $"""
-            {router.Id}: {router.Role} for {Length(router.Since)}
+            {router.Id}: {router.Role} for {FormatDuration(router.Since)}
               number      {router.Vrid} on {router.Interface}, VRRP version {router.Version}, {router.Family}, from {(router.Source.Length > 0 ? router.Source : "no address")}
               priority    {router.Priority} (configured {router.ConfiguredPriority}){(router.SyncGroup.Length > 0 ? $", in sync group {router.SyncGroup}" : "")}
               interval    {router.IntervalMs} ms
@@ -97,7 +97,7 @@ internal static class VrrpView
         return new VrrpRouterReply
         {
             Id = settings.Id,
-            Role = RoleChange.Word(state.Role),
+            Role = RoleChange.RoleName(state.Role),
             Since = counters.ChangedAt == 0 ? 0 : Math.Round((now - counters.ChangedAt) / NsPerSecond, 3),
             Vrid = settings.Vrid,
             Version = settings.Version,
@@ -156,7 +156,7 @@ internal static class VrrpView
         CollectionsUs = Math.Round(GC.GetTotalPauseDuration().TotalMicroseconds),
     };
 
-    private static string Length(double seconds) => seconds switch
+    private static string FormatDuration(double seconds) => seconds switch
     {
         < 100 => string.Create(CultureInfo.InvariantCulture, $"{seconds:F1} s"),
         < 6000 => string.Create(CultureInfo.InvariantCulture, $"{seconds / 60:F0} min"),

@@ -13,11 +13,11 @@ internal sealed class AddressGuard : IDisposable
 {
     private const long RenewIntervalNs = 400 * LinkClock.Millisecond;
     private const long CopyGapNs = LinkClock.Millisecond;
-    private const int MostFrames = 256;
+    private const int MaxFrames = 256;
 
     private readonly VrrpPlan _plan;
-    private readonly GuardBoard _board;
-    private readonly Action<string> _tell;
+    private readonly GuardSharedMemory _board;
+    private readonly Action<string> _log;
     private readonly NetlinkSocket _netlink = new();
     private readonly LinkSignal _pause = new();
     private readonly List<Held> _held = [];
@@ -26,9 +26,9 @@ internal sealed class AddressGuard : IDisposable
     /// <summary>Creates an idle guard.</summary>
     /// <param name="plan">The VRRP process's plan.</param>
     /// <param name="board">The memory that is shared with that process.</param>
-    /// <param name="tell">Writes a log message.</param>
-    public AddressGuard(VrrpPlan plan, GuardBoard board, Action<string> tell) =>
-        (_plan, _board, _tell) = (plan, board, tell);
+    /// <param name="log">Writes a log message.</param>
+    public AddressGuard(VrrpPlan plan, GuardSharedMemory board, Action<string> log) =>
+        (_plan, _board, _log) = (plan, board, log);
 
     /// <summary>True if the guard holds no addresses.</summary>
     public bool IsIdle => _held.Count == 0;
@@ -36,7 +36,7 @@ internal sealed class AddressGuard : IDisposable
     /// <summary>The sockets to poll for advertisements while addresses are held.</summary>
     public IEnumerable<int> Descriptors => _held.Select(held => held.Router.Port.Socket.Descriptor);
 
-    /// <summary>When <see cref="Look"/> must be called next.</summary>
+    /// <summary>When <see cref="Poll"/> must be called next.</summary>
     public long NextDeadline => _held.Aggregate(
         IsIdle ? VirtualRouterTimes.Never : _renewAt,
         (next, held) => Math.Min(
@@ -50,7 +50,7 @@ internal sealed class AddressGuard : IDisposable
         for (var index = 0; index < _plan.Routers.Count; index++)
         {
             var settings = _plan.Routers[index].Settings;
-            if (settings.IsOwner || !_board.TryPass(index, AddressHolder.Process, AddressHolder.Guard))
+            if (settings.IsOwner || !_board.TryTransfer(index, AddressHolder.Process, AddressHolder.Guard))
             {
                 continue;
             }
@@ -69,13 +69,13 @@ internal sealed class AddressGuard : IDisposable
             catch (LinkException e)
             {
                 // Either the interface is gone along with the addresses, or their leases will expire.
-                _ = _board.TryPass(index, AddressHolder.Guard, AddressHolder.Nobody);
-                _tell($"the addresses of '{settings.Id}' cannot be kept: {e.Message}");
+                _ = _board.TryTransfer(index, AddressHolder.Guard, AddressHolder.Nobody);
+                _log($"the addresses of '{settings.Id}' cannot be kept: {e.Message}");
             }
         }
 
         _renewAt = LinkClock.Now + RenewIntervalNs;
-        Look(LinkClock.Now);
+        Poll(LinkClock.Now);
     }
 
     /// <summary>Resigns immediately for all held routers, because no new process will start.</summary>
@@ -86,12 +86,12 @@ internal sealed class AddressGuard : IDisposable
             held.Plan = held.Plan with { ResignAt = Math.Min(held.Plan.ResignAt, LinkClock.Now) };
         }
 
-        Look(LinkClock.Now);
+        Poll(LinkClock.Now);
     }
 
     /// <summary>Reads pending advertisements and performs the resignations, removals and lease renewals that are
     /// due.</summary>
-    public void Look(long now)
+    public void Poll(long now)
     {
         for (var at = _held.Count - 1; at >= 0; at--)
         {
@@ -100,7 +100,7 @@ internal sealed class AddressGuard : IDisposable
             {
                 Forget(held);
             }
-            else if (IsSomebodyThere(held) || now >= held.Plan.DropAt)
+            else if (IsPeerActive(held) || now >= held.Plan.DropAt)
             {
                 Drop(held);
             }
@@ -162,10 +162,10 @@ internal sealed class AddressGuard : IDisposable
     private static LinkDevice DeviceOf(string name) =>
         LinkDevice.Find(name) ?? throw new LinkException($"there is no interface {name}");
 
-    private static bool IsSomebodyThere(Held held)
+    private static bool IsPeerActive(Held held)
     {
         var (router, port) = (held.Router, held.Router.Port);
-        for (var count = 0; count < MostFrames && port.Socket.TryReceive(); count++)
+        for (var count = 0; count < MaxFrames && port.Socket.TryReceive(); count++)
         {
             var bytes = port.Socket.Frame;
             if (!LinkFrame.TryRead(bytes, out var frame) || frame.Kind is LinkFrameKind.Claim4 or LinkFrameKind.Claim6)
@@ -177,11 +177,11 @@ internal sealed class AddressGuard : IDisposable
             var payload = bytes.Slice(frame.Payload, frame.Length);
             var carrier = new VrrpCarrier(
                 sender, VrrpAddress.Read(bytes.Slice(frame.Target, frame.AddressBytes)), frame.TimeToLive);
-            var verdict = AdvertChecks.Judge(
+            var verdict = AdvertChecks.Validate(
                 port.Settings, port.Own, payload, carrier, VrrpPolicy.Dual, out var advert);
             if (verdict.Router == 0 && verdict.Discard == VrrpDiscard.None
                 && advert.Priority != VirtualRouterTimes.ResignPriority
-                && router.JudgeTrailer(payload, advert, sender) == VrrpDiscard.None)
+                && router.ValidateTrailer(payload, advert, sender) == VrrpDiscard.None)
             {
                 return true;
             }
@@ -211,14 +211,14 @@ internal sealed class AddressGuard : IDisposable
             _ = held.Router.Sender.Send(resignation, last.Own);
         }
 
-        _tell($"'{held.Router.Settings.Id}' resigns for its process, which is dead");
+        _log($"'{held.Router.Settings.Id}' resigns for its process, which is dead");
     }
 
     private void Renew(Held held)
     {
         foreach (var address in held.Router.Addresses)
         {
-            _ = _netlink.Ask(address.Add);
+            _ = _netlink.Request(address.Add);
         }
 
         foreach (var route in held.Router.Routes)
@@ -229,7 +229,7 @@ internal sealed class AddressGuard : IDisposable
 
     private void Drop(Held held)
     {
-        if (_board.TryPass(held.Index, AddressHolder.Guard, AddressHolder.Nobody))
+        if (_board.TryTransfer(held.Index, AddressHolder.Guard, AddressHolder.Nobody))
         {
             foreach (var route in held.Router.Routes.Reverse())
             {
@@ -238,10 +238,10 @@ internal sealed class AddressGuard : IDisposable
 
             foreach (var address in held.Router.Addresses)
             {
-                _ = _netlink.Ask(address.Remove);
+                _ = _netlink.Request(address.Remove);
             }
 
-            _tell($"the addresses of '{held.Router.Settings.Id}' are gone");
+            _log($"the addresses of '{held.Router.Settings.Id}' are gone");
         }
 
         Forget(held);

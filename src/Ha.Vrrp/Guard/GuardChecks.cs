@@ -25,11 +25,11 @@ public static class GuardChecks
 
     /// <summary>The process is not restarted once it has died this many times within
     /// <see cref="DeathWindowNs"/>.</summary>
-    public const int MostDeaths = 5;
+    public const int MaxDeaths = 5;
 
     /// <summary>The exit code with which the process requests an immediate restart because the host's interfaces have
     /// changed. Source: EX_TEMPFAIL in sysexits.h.</summary>
-    public const int StartAgain = 75;
+    public const int RestartExitCode = 75;
 
     /// <summary>The sliding window in which deaths are counted.</summary>
     public const long DeathWindowNs = 60_000_000_000;
@@ -60,9 +60,9 @@ public static class GuardChecks
 
         // Wait only for a "free" router. A "bound" router restarts as a backup, because it must first learn from the
         // cluster whether its resource runs here.
-        var patience = IntervalsToWait * intervalNs;
-        var resignAt = restarts && settings.Class == VipClass.Free && patience >= RestartNs
-            ? Math.Clamp(held.AdvertAt + patience, diedAt, diedAt + LongestWaitNs)
+        var waitNs = IntervalsToWait * intervalNs;
+        var resignAt = restarts && settings.Class == VipClass.Free && waitNs >= RestartNs
+            ? Math.Clamp(held.AdvertAt + waitNs, diedAt, diedAt + LongestWaitNs)
             : diedAt;
         return new GuardPlan(resignAt, diedAt + LongestHoldNs);
     }
@@ -71,5 +71,5 @@ public static class GuardChecks
     /// <param name="deaths">The times of all deaths, including the latest.</param>
     /// <param name="now">The current time.</param>
     public static bool MayRestart(IEnumerable<long> deaths, long now) =>
-        deaths.Count(at => now - at < DeathWindowNs) < MostDeaths;
+        deaths.Count(at => now - at < DeathWindowNs) < MaxDeaths;
 }

@@ -16,7 +16,7 @@ public sealed class GuardedProcess : IDisposable
     // Disable tiered compilation: the runtime suspends all threads to swap in optimized code, and does so from a
     // normal-priority thread, so advertisements would stall on a busy host. The gen0 size is 32 MB (the value is
     // hexadecimal), which the process takes most of a day to fill.
-    private static readonly Dictionary<string, string> s_settings = new()
+    private static readonly Dictionary<string, string> s_environment = new()
     {
         ["DOTNET_TieredCompilation"] = "0", ["DOTNET_GCgen0size"] = "2000000",
     };
@@ -24,9 +24,9 @@ public sealed class GuardedProcess : IDisposable
     private readonly VrrpPlan _plan;
     private readonly string _program;
     private readonly IReadOnlyList<string> _arguments;
-    private readonly string _memory;
-    private readonly Action<string> _tell;
-    private readonly GuardBoard _board;
+    private readonly string _stateFile;
+    private readonly Action<string> _log;
+    private readonly GuardSharedMemory _board;
     private readonly AddressGuard _guard;
     private readonly LinkSignal _asked = new();
     private readonly List<long> _deaths = [];
@@ -36,15 +36,15 @@ public sealed class GuardedProcess : IDisposable
     /// <param name="plan">The VRRP process's plan.</param>
     /// <param name="program">The executable to start.</param>
     /// <param name="arguments">Its arguments; the name of the shared memory is appended.</param>
-    /// <param name="memory">The file in which the process saves the original sysctl values.</param>
-    /// <param name="tell">Writes a log message.</param>
+    /// <param name="stateFile">The file in which the process saves the original sysctl values.</param>
+    /// <param name="log">Writes a log message.</param>
     /// <exception cref="LinkException">The shared memory cannot be created.</exception>
     public GuardedProcess(
-        VrrpPlan plan, string program, IReadOnlyList<string> arguments, string memory, Action<string> tell)
+        VrrpPlan plan, string program, IReadOnlyList<string> arguments, string stateFile, Action<string> log)
     {
-        (_plan, _program, _arguments, _memory, _tell) = (plan, program, arguments, memory, tell);
-        _board = GuardBoard.Create(_plan);
-        _guard = new AddressGuard(_plan, _board, tell);
+        (_plan, _program, _arguments, _stateFile, _log) = (plan, program, arguments, stateFile, log);
+        _board = GuardSharedMemory.Create(_plan);
+        _guard = new AddressGuard(_plan, _board, log);
     }
 
     /// <summary>Requests a clean shutdown of the process. Safe to call from any thread.</summary>
@@ -59,7 +59,7 @@ public sealed class GuardedProcess : IDisposable
     /// <returns>The last exit code.</returns>
     public int Run()
     {
-        _ = RealTime.EnterAlone(RealTime.GuardPriority);
+        _ = RealTime.TryEnter(RealTime.GuardPriority);
         var code = FailedCode;
         var child = Start();
         while (child is not null || !_guard.IsIdle)
@@ -73,7 +73,7 @@ public sealed class GuardedProcess : IDisposable
             if (child?.TryEnd(out var exitCode, out var signal) == true)
             {
                 var now = LinkClock.Now;
-                var isAgain = signal == 0 && exitCode == GuardChecks.StartAgain;
+                var isAgain = signal == 0 && exitCode == GuardChecks.RestartExitCode;
                 if (!isAgain)
                 {
                     _deaths.Add(now);
@@ -83,7 +83,7 @@ public sealed class GuardedProcess : IDisposable
                 _guard.Begin(now, restarts);
                 child.Dispose();
                 code = signal == 0 ? exitCode : FailedCode;
-                TellEnd(exitCode, signal, restarts);
+                LogExit(exitCode, signal, restarts);
                 child = restarts ? Start() : null;
                 if (child is null)
                 {
@@ -91,7 +91,7 @@ public sealed class GuardedProcess : IDisposable
                 }
             }
 
-            _guard.Look(LinkClock.Now);
+            _guard.Poll(LinkClock.Now);
         }
 
         RealTime.Leave();
@@ -111,34 +111,34 @@ public sealed class GuardedProcess : IDisposable
     private void CleanUp()
     {
         _guard.RemoveDevices();
-        new DeviceMemory($"{_memory}-devices").Forget();
+        new VirtualDeviceRecord($"{_stateFile}-devices").Delete();
         new AcceptFilter(_plan).Clear();
-        var kernel = new KernelSettings(_memory);
-        kernel.Recall();
+        var kernel = new KernelSettings(_stateFile);
+        kernel.LoadOriginals();
         kernel.Restore();
     }
 
-    private void TellEnd(int exitCode, int signal, bool restarts)
+    private void LogExit(int exitCode, int signal, bool restarts)
     {
         if (signal != 0)
         {
-            _tell(string.Create(
+            _log(string.Create(
                 CultureInfo.InvariantCulture,
                 $"the process of the virtual routers was killed by signal {signal}; {(restarts ? "a new one is started" : "no new one is started")}"));
         }
-        else if (exitCode is not (0 or GuardChecks.StartAgain))
+        else if (exitCode is not (0 or GuardChecks.RestartExitCode))
         {
-            _tell(string.Create(
+            _log(string.Create(
                 CultureInfo.InvariantCulture, $"the process of the virtual routers ended with {exitCode}"));
         }
     }
 
     private SpawnedProcess? Start()
     {
-        var spawned = SpawnedProcess.Start(_program, [.. _arguments, "--guarded", _board.Name], s_settings);
+        var spawned = SpawnedProcess.Start(_program, [.. _arguments, "--guarded", _board.Name], s_environment);
         if (spawned is null)
         {
-            _tell($"{_program} cannot be started");
+            _log($"{_program} cannot be started");
         }
 
         return spawned;

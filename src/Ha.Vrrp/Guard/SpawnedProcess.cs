@@ -78,10 +78,10 @@ internal sealed unsafe class SpawnedProcess : IDisposable
     /// <param name="signal">The signal that killed it; 0 if it exited normally.</param>
     public bool TryEnd(out int exitCode, out int signal)
     {
-        var end = default(NativeProcess.ChildEnd);
+        var end = default(NativeProcess.SignalInfo);
         var result = Libc.waitid(
             NativeProcess.ProcessByDescriptor, (uint)Descriptor, &end,
-            NativeProcess.WaitExited | NativeProcess.WaitNoHang | NativeProcess.WaitOnlyLook);
+            NativeProcess.WaitExited | NativeProcess.WaitNoHang | NativeProcess.WaitNoReap);
         var isOwn = end.Code == ExitedByItself;
         (exitCode, signal) = (isOwn ? end.Status : -1, isOwn ? 0 : end.Status);
         return result == 0 && end.ProcessId != 0;
@@ -91,7 +91,7 @@ internal sealed unsafe class SpawnedProcess : IDisposable
     /// <see cref="Network.RealTime"/>.</summary>
     public void Dispose() => new Thread(() =>
     {
-        var end = default(NativeProcess.ChildEnd);
+        var end = default(NativeProcess.SignalInfo);
         _ = Libc.waitid(
             NativeProcess.ProcessByDescriptor, (uint)Descriptor, &end, NativeProcess.WaitExited);
         _ = Libc.close(Descriptor);

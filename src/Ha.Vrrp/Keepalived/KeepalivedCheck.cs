@@ -11,17 +11,17 @@ namespace Ha.Vrrp.Keepalived;
 /// <param name="IsReversed">True if success counts as failure, and the reverse.</param>
 internal sealed record KeepalivedCheck(string Name, List<(string, HoconValue)> Entries, int Weight, bool IsReversed)
 {
-    private const int Most = 253;
+    private const int MaxWeight = 253;
 
     /// <summary>Returns a copy with the weight given as "N [reverse|noreverse]". Records an error and returns null if N
     /// is not a valid weight.</summary>
-    public KeepalivedCheck? With(KeepalivedFile file, KeepalivedStatement statement, IReadOnlyList<string> words)
+    public KeepalivedCheck? WithWeight(KeepalivedFile file, KeepalivedStatement statement, IReadOnlyList<string> words)
     {
         var isReversed = words.Contains("reverse") || (IsReversed && !words.Contains("noreverse"));
-        return file.Number(statement, words.Count > 0 ? words[0] : "", -Most - 1, Most + 1) is HoconScalar { Text: var text }
+        return file.Number(statement, words.Count > 0 ? words[0] : "", -MaxWeight - 1, MaxWeight + 1) is HoconScalar { Text: var text }
             ? this with
             {
-                Weight = Math.Clamp(int.Parse(text, CultureInfo.InvariantCulture), -Most, Most),
+                Weight = Math.Clamp(int.Parse(text, CultureInfo.InvariantCulture), -MaxWeight, MaxWeight),
                 IsReversed = isReversed,
             }
             : null;
@@ -29,7 +29,7 @@ internal sealed record KeepalivedCheck(string Name, List<(string, HoconValue)> E
 
     /// <summary>Returns a copy whose name is <paramref name="name"/> plus a suffix for the weight, such as "-down20" or
     /// "-reverse-up10".</summary>
-    public KeepalivedCheck Named(string name) => this with
+    public KeepalivedCheck WithWeightedName(string name) => this with
     {
         Name = string.Create(
             CultureInfo.InvariantCulture, $"{name}-{(IsReversed ? "reverse-" : "")}{(Weight < 0 ? "down" : "up")}{Math.Abs(Weight)}"),

@@ -5,7 +5,7 @@ namespace Ha.Vrrp.Keepalived;
 /// <summary>Converts keepalived's track scripts, tracked processes and tracked files to VRRP checks.</summary>
 internal static class KeepalivedChecks
 {
-    private const string ShellLetters = "|&;<>";
+    private const string ShellOperators = "|&;<>";
 
     /// <summary>Converts a vrrp_script block.</summary>
     public static KeepalivedCheck OfScript(KeepalivedFile file, KeepalivedStatement script) => Of(
@@ -57,7 +57,7 @@ internal static class KeepalivedChecks
         {
             if (statement.Name == "weight")
             {
-                check = check.With(file, statement, statement.Words.Skip(1).ToList()) ?? check;
+                check = check.WithWeight(file, statement, statement.Words.Skip(1).ToList()) ?? check;
             }
             else
             {
@@ -88,13 +88,13 @@ internal static class KeepalivedChecks
     {
         // As in keepalived, an unquoted script consists of its first word only.
         var text = statement.Value;
-        var words = KeepalivedWords.OfCommand(text);
+        var words = KeepalivedTokenizer.OfCommand(text);
         if (ProcessOf(words) is { } process)
         {
             file.Note(statement, $"looks for the process {process} itself, without a program");
             Add(check, "process", HoconWriter.Text(process));
         }
-        else if (words.Any(word => word is [var letter] && ShellLetters.Contains(letter, StringComparison.Ordinal))
+        else if (words.Any(word => word is [var letter] && ShellOperators.Contains(letter, StringComparison.Ordinal))
             || words.Any(word => word is "&&" or "||" or ">>" or "2>"))
         {
             file.Note(statement, "needs a shell, and names it now");

@@ -83,7 +83,7 @@ internal sealed class KeepalivedFile(string node, List<string> notes)
 
     /// <summary>Splits a command into arguments. A program without an absolute path is run through /usr/bin/env, so
     /// that PATH is searched at run time.</summary>
-    public static IReadOnlyList<string> Command(string text) => KeepalivedWords.OfCommand(text) switch
+    public static IReadOnlyList<string> Command(string text) => KeepalivedTokenizer.OfCommand(text) switch
     {
         [['/', ..], ..] words => words,
         var words => ["/usr/bin/env", .. words],

@@ -33,7 +33,7 @@ public static class KeepalivedImport
     public static KeepalivedResult Of(string text, string node, KeepalivedSource source)
     {
         var notes = new List<string>();
-        var statements = KeepalivedText.Read(text, source, notes, out var problem);
+        var statements = KeepalivedParser.Read(text, source, notes, out var problem);
         if (problem.Length > 0)
         {
             return new KeepalivedResult("", Sorted(notes), [problem]);

@@ -17,7 +17,7 @@ internal sealed class KeepalivedInstance
     private readonly List<string> _checks = [];
     private readonly List<string> _interfaces = [];
     private readonly HashSet<string> _known = new(StringComparer.Ordinal);
-    private readonly KeepalivedNotices _notices;
+    private readonly KeepalivedNotifyScripts _notices;
     private readonly KeepalivedGroup? _group;
     private int _version;
 
@@ -27,7 +27,7 @@ internal sealed class KeepalivedInstance
     private KeepalivedInstance(KeepalivedFile file, string name)
     {
         (_file, _version) = (file, file.Version);
-        _notices = new KeepalivedNotices(file);
+        _notices = new KeepalivedNotifyScripts(file);
         _group = file.Groups.Find(group => group.Routers.Contains(name));
     }
 
@@ -82,7 +82,7 @@ internal sealed class KeepalivedInstance
             result.TakeTrack(track, hasWeights: true);
         }
 
-        return result.Whole(instance);
+        return result.BuildRouter(instance);
     }
 
     private void Take(KeepalivedStatement statement)
@@ -356,7 +356,7 @@ internal sealed class KeepalivedInstance
             }
 
             var own = line.Words.Count > 2 && line.Words[1] == "weight"
-                ? known.With(_file, line, [.. line.Words.Skip(2)]) ?? known : known;
+                ? known.WithWeight(_file, line, [.. line.Words.Skip(2)]) ?? known : known;
             if (isInterface && _isHighest)
             {
                 _file.Note(line, "was left out: its router has the highest priority, and keepalived tracks none for it");
@@ -382,7 +382,7 @@ internal sealed class KeepalivedInstance
                 continue;
             }
 
-            Track(own == known && !isInterface ? known : own.Named(known.Name));
+            Track(own == known && !isInterface ? known : own.WithWeightedName(known.Name));
         }
     }
 
@@ -396,7 +396,7 @@ internal sealed class KeepalivedInstance
         _checks.Add(check.Name);
     }
 
-    private HoconObject Whole(KeepalivedStatement instance)
+    private HoconObject BuildRouter(KeepalivedStatement instance)
     {
         foreach (var need in (string[])["vrid", "interface", "addresses"])
         {

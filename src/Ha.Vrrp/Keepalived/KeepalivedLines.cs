@@ -8,9 +8,9 @@ namespace Ha.Vrrp.Keepalived;
 internal sealed class KeepalivedLines(KeepalivedSource source, List<string> notes)
 {
     /// <summary>The maximum number of characters after expansion.</summary>
-    public const int MostLetters = 4 * 1024 * 1024;
+    public const int MaxCharacters = 4 * 1024 * 1024;
 
-    private const int MostParameters = 1000;
+    private const int MaxParameters = 1000;
     private const int MaxDepth = 20;
 
     private readonly List<(int Number, string Text)> _lines = [];
@@ -22,7 +22,7 @@ internal sealed class KeepalivedLines(KeepalivedSource source, List<string> note
         ["_BANG"] = "!",
     };
 
-    private int _left = MostLetters;
+    private int _left = MaxCharacters;
 
     /// <summary>The error that makes the whole file unusable; empty if there is none.</summary>
     public string Problem { get; private set; } = "";
@@ -99,7 +99,7 @@ internal sealed class KeepalivedLines(KeepalivedSource source, List<string> note
         _left -= line.Length + 1;
         if (Problem.Length > 0 || _left < 0)
         {
-            Problem = $"{number}: variables in variables make more than {MostLetters} letters";
+            Problem = $"{number}: variables in variables make more than {MaxCharacters} letters";
             return;
         }
 
@@ -114,7 +114,7 @@ internal sealed class KeepalivedLines(KeepalivedSource source, List<string> note
         else if (KeepalivedMacros.IsDefinition(line))
         {
             var end = line.IndexOf('=', StringComparison.Ordinal);
-            if (_parameters.Count < MostParameters || _parameters.ContainsKey(line[1..end]))
+            if (_parameters.Count < MaxParameters || _parameters.ContainsKey(line[1..end]))
             {
                 _parameters[line[1..end]] = line[(end + 1)..].Trim();
             }
@@ -165,7 +165,7 @@ internal sealed class KeepalivedLines(KeepalivedSource source, List<string> note
             var isBraced = at + 1 < line.Length && line[at + 1] == '{';
             var start = isBraced ? at + 2 : at + 1;
             var end = start;
-            while (end < line.Length && KeepalivedMacros.IsOfName(line[end]))
+            while (end < line.Length && KeepalivedMacros.IsNameCharacter(line[end]))
             {
                 end++;
             }

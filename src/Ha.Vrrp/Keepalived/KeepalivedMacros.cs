@@ -19,12 +19,12 @@ internal static class KeepalivedMacros
     };
 
     /// <summary>True if the character is valid in a parameter name.</summary>
-    public static bool IsOfName(char letter) => char.IsAsciiLetterOrDigit(letter) || letter == '_';
+    public static bool IsNameCharacter(char letter) => char.IsAsciiLetterOrDigit(letter) || letter == '_';
 
     /// <summary>True if the line has the form $NAME=VALUE, with no space before the equals sign.</summary>
     public static bool IsDefinition(string line) =>
         line.StartsWith('$') && line.IndexOf('=', StringComparison.Ordinal) is > 1 and var end
-        && !char.IsAsciiDigit(line[1]) && line[1..end].All(IsOfName);
+        && !char.IsAsciiDigit(line[1]) && line[1..end].All(IsNameCharacter);
 
     /// <summary>Returns the file name of an include line; null for any other line.</summary>
     public static string? IncludedName(string line)

@@ -35,15 +35,15 @@ internal sealed class AcceptFilter(VrrpPlan plan)
 
     /// <summary>Installs the rules.</summary>
     /// <exception cref="LinkException">nft is missing or rejects the rules.</exception>
-    public void Set() => Tell(string.Concat(Strict().Select(RulesOf)));
+    public void Set() => RunNft(string.Concat(NonAccepting().Select(RulesOf)));
 
     /// <summary>Removes the rules. Rules that are already gone are not an error.</summary>
     public void Clear()
     {
-        foreach (var settings in Strict())
+        foreach (var settings in NonAccepting())
         {
             var table = TableOf(settings);
-            Tell($"add table inet {table}\ndelete table inet {table}\n");
+            RunNft($"add table inet {table}\ndelete table inet {table}\n");
         }
     }
 
@@ -51,7 +51,7 @@ internal sealed class AcceptFilter(VrrpPlan plan)
         CultureInfo.InvariantCulture,
         $"ha_vrrp{(settings.IsIpv6 ? 6 : 4)}_{settings.Vrid}_{string.Concat(settings.Interface.Select(letter => char.IsAsciiLetterOrDigit(letter) ? letter : '_'))}");
 
-    private static void Tell(string rules)
+    private static void RunNft(string rules)
     {
         if (rules.Length == 0)
         {
@@ -69,6 +69,6 @@ internal sealed class AcceptFilter(VrrpPlan plan)
         }
     }
 
-    private IEnumerable<VirtualRouterSettings> Strict() =>
+    private IEnumerable<VirtualRouterSettings> NonAccepting() =>
         plan.Routers.Select(router => router.Settings).Where(settings => !settings.Accepts && !settings.IsOwner);
 }

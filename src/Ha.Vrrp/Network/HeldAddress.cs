@@ -29,23 +29,23 @@ internal sealed class HeldAddress
             var device = isElsewhere ? deviceOf(address.Interface) : own;
             return new HeldAddress(
                 address, device, isElsewhere ? device.Index : parent.Index, !isElsewhere && own != parent, isRouter,
-                AddressHand.LeaseSeconds);
+                AddressThread.LeaseSeconds);
         }),
     ];
 
     /// <summary>Encodes the messages for one address.</summary>
     /// <param name="address">The virtual IP.</param>
     /// <param name="device">The device to add the address to.</param>
-    /// <param name="voice">The index of the interface for announcements: that device or its parent.</param>
+    /// <param name="announceDevice">The index of the interface for announcements: that device or its parent.</param>
     /// <param name="isVirtual">True if the device is a macvlan with the virtual MAC.</param>
     /// <param name="isRouter">True if this host forwards packets of the address family.</param>
     /// <param name="leaseSeconds">The address's lifetime if it is not renewed.</param>
     public HeldAddress(
-        VirtualAddress address, LinkDevice device, int voice, bool isVirtual, bool isRouter, uint leaseSeconds)
+        VirtualAddress address, LinkDevice device, int announceDevice, bool isVirtual, bool isRouter, uint leaseSeconds)
     {
         Address = address.Address;
         Device = device.Index;
-        Voice = voice;
+        AnnounceDevice = announceDevice;
         Hardware = device.Hardware;
 
         // Use a host prefix on a macvlan. The parent interface already has the subnet route, and a second one would
@@ -57,7 +57,7 @@ internal sealed class HeldAddress
         Add = Encode(
             new AddressMessage(true, device.Index, ip, prefix, leaseSeconds)
             {
-                LeavesRoute = !isVirtual && NetworkRoutes.IsHostsOwn(device.Name, ip, prefix),
+                NoPrefixRoute = !isVirtual && NetworkRoutes.IsHostsOwn(device.Name, ip, prefix),
             },
             AddressMessageCodec.RequestWithAck | AddressMessageCodec.CreateOrReplace);
         Remove = Encode(new AddressMessage(false, device.Index, ip, prefix, 0), AddressMessageCodec.RequestWithAck);
@@ -65,7 +65,7 @@ internal sealed class HeldAddress
         Announcement = address.Address.IsIpv6
             ? AnnouncementCodec.NeighbourAdvertisement(ip, card, isRouter)
             : AnnouncementCodec.ArpReply(ip, card);
-        Question = address.Address.IsIpv6 ? [] : AnnouncementCodec.ArpRequest(ip, card);
+        ArpRequest = address.Address.IsIpv6 ? [] : AnnouncementCodec.ArpRequest(ip, card);
     }
 
     public VrrpAddress Address { get; }
@@ -74,7 +74,7 @@ internal sealed class HeldAddress
     public int Device { get; }
 
     /// <summary>The index of the interface on which the address is announced.</summary>
-    public int Voice { get; }
+    public int AnnounceDevice { get; }
 
     /// <summary>The MAC address that answers for this address on this host.</summary>
     public byte[] Hardware { get; }
@@ -89,7 +89,7 @@ internal sealed class HeldAddress
     public byte[] Announcement { get; }
 
     /// <summary>The gratuitous ARP request, for devices that ignore the reply form; empty for IPv6.</summary>
-    public byte[] Question { get; }
+    public byte[] ArpRequest { get; }
 
     private static byte[] Encode(AddressMessage message, ushort flags)
     {

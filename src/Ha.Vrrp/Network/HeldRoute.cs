@@ -31,12 +31,12 @@ internal sealed class HeldRoute
     /// <returns>0, or the errno.</returns>
     public int Set(NetlinkSocket kernel)
     {
-        var error = kernel.Ask(_add);
+        var error = kernel.Request(_add);
         if (error == NoSuchDevice)
         {
             // The interface may have been recreated with a new index, so rebuild the messages and retry.
             (_add, _remove) = (_messageOf(true), _messageOf(false));
-            error = kernel.Ask(_add);
+            error = kernel.Request(_add);
         }
 
         return error == Netlink.Exists ? 0 : error;
@@ -45,5 +45,5 @@ internal sealed class HeldRoute
     /// <summary>Removes the route or rule if it exists.</summary>
     /// <returns>0, or the errno.</returns>
     public int Remove(NetlinkSocket kernel) =>
-        kernel.Ask(_remove) is var error && error is NoSuchDevice or NoSuchEntry or NoSuchRoute ? 0 : error;
+        kernel.Request(_remove) is var error && error is NoSuchDevice or NoSuchEntry or NoSuchRoute ? 0 : error;
 }

@@ -23,7 +23,7 @@ public static class InterfaceAddresses
         [
             .. all.Where(one => one.Device == index).Select(one => new InterfaceAddress(
                 VrrpAddress.Of(one.Address), one.Prefix,
-                VipChecks.IsHostsOwn(new VipPlace(one.Address, index, 0, static () => []), one, all))),
+                VipChecks.IsHostsOwn(new VipTarget(one.Address, index, 0, static () => []), one, all))),
         ];
     }
 

@@ -6,22 +6,22 @@ namespace Ha.Vrrp.Network;
 /// <summary>Applies sysctl values and later restores the originals. The originals are also saved in a file, so that
 /// they survive a crash. If several processes on a host set the same value, all record the original that the first one
 /// found, and the last to exit restores it.</summary>
-/// <param name="memory">The file for the original values; null for none.</param>
+/// <param name="stateFile">The file for the original values; null for none.</param>
 /// <param name="root">/proc/sys, or a test directory.</param>
-public sealed class KernelSettings(string? memory, string root = "/proc/sys")
+public sealed class KernelSettings(string? stateFile, string root = "/proc/sys")
 {
     private readonly Dictionary<string, string> _before = new(StringComparer.Ordinal);
     private readonly Dictionary<string, KernelSetting> _wanted = new(StringComparer.Ordinal);
 
     /// <summary>Loads the original values that an earlier run saved and did not restore.</summary>
-    public void Recall()
+    public void LoadOriginals()
     {
-        if (memory is null || !File.Exists(memory))
+        if (stateFile is null || !File.Exists(stateFile))
         {
             return;
         }
 
-        foreach (var line in File.ReadLines(memory))
+        foreach (var line in File.ReadLines(stateFile))
         {
             if (line.Split('=', 2) is [var path, var value] && File.Exists(Path.Combine(root, path)))
             {
@@ -54,7 +54,7 @@ public sealed class KernelSettings(string? memory, string root = "/proc/sys")
             }
         }
 
-        Remember();
+        SaveOriginals();
         return failed;
     }
 
@@ -107,9 +107,9 @@ public sealed class KernelSettings(string? memory, string root = "/proc/sys")
 
         _before.Clear();
         _wanted.Clear();
-        if (memory is not null)
+        if (stateFile is not null)
         {
-            File.Delete(memory);
+            File.Delete(stateFile);
         }
     }
 
@@ -122,14 +122,14 @@ public sealed class KernelSettings(string? memory, string root = "/proc/sys")
     private Dictionary<string, string> Others()
     {
         var others = new Dictionary<string, string>(StringComparer.Ordinal);
-        if (memory is null || Path.GetDirectoryName(Path.GetFullPath(memory)) is not { } folder
+        if (stateFile is null || Path.GetDirectoryName(Path.GetFullPath(stateFile)) is not { } folder
             || !Directory.Exists(folder))
         {
             return others;
         }
 
         foreach (var file in Directory.EnumerateFiles(folder, "*.before").Where(file =>
-            file != Path.GetFullPath(memory) && File.Exists(file[..^".before".Length])))
+            file != Path.GetFullPath(stateFile) && File.Exists(file[..^".before".Length])))
         {
             try
             {
@@ -178,9 +178,9 @@ public sealed class KernelSettings(string? memory, string root = "/proc/sys")
         }
     }
 
-    private void Remember()
+    private void SaveOriginals()
     {
-        if (memory is null)
+        if (stateFile is null)
         {
             return;
         }
@@ -191,6 +191,6 @@ public sealed class KernelSettings(string? memory, string root = "/proc/sys")
             text.Append(path).Append('=').Append(value).Append('\n');
         }
 
-        File.WriteAllText(memory, text.ToString());
+        File.WriteAllText(stateFile, text.ToString());
     }
 }

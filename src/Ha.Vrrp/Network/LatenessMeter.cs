@@ -33,7 +33,7 @@ public sealed class LatenessMeter
         Worst = Math.Max(Worst, late);
         if (_sum >= HalfLife)
         {
-            Forget();
+            Decay();
         }
     }
 
@@ -60,7 +60,7 @@ public sealed class LatenessMeter
     /// percentile.</summary>
     public long Floor => Math.Max(VirtualRouterTimes.CentisecondNs, _sum < 1000 ? 0 : 4 * Quantile(0.999));
 
-    private void Forget()
+    private void Decay()
     {
         _sum = 0;
         for (var bucket = 0; bucket < Buckets; bucket++)

@@ -15,7 +15,7 @@ internal sealed class LinkRouter(
     VrrpAddress[] members)
 {
     // The minimum clock difference that is tolerated before a sender's HMAC trailers are rejected as stale.
-    private const int LeastWindowSeconds = 5;
+    private const int MinWindowSeconds = 5;
 
     public VirtualRouterSettings Settings { get; } = settings;
 
@@ -34,7 +34,7 @@ internal sealed class LinkRouter(
     public LinkPort Port { get; } = port;
 
     /// <summary>This router's index among the routers on its interface.</summary>
-    public int Place { get; } = place;
+    public int IndexOnPort { get; } = place;
 
     /// <summary>When the latest advertisement arrived.</summary>
     public long SeenAt { get; set; }
@@ -46,14 +46,14 @@ internal sealed class LinkRouter(
     public bool IsMember(VrrpAddress sender) => members.Length == 0 || Array.IndexOf(members, sender) >= 0;
 
     /// <summary>Checks an advertisement's HMAC trailer and, if it is valid, records its sequence number.</summary>
-    public VrrpDiscard JudgeTrailer(ReadOnlySpan<byte> payload, in VrrpAdvert advert, VrrpAddress sender)
+    public VrrpDiscard ValidateTrailer(ReadOnlySpan<byte> payload, in VrrpAdvert advert, VrrpAddress sender)
     {
         if (Settings.TrailerMode == VrrpTrailerMode.Off)
         {
             return VrrpDiscard.None;
         }
 
-        var window = (int)Math.Max(LeastWindowSeconds, 3 * Settings.IntervalNs / LinkClock.Second);
+        var window = (int)Math.Max(MinWindowSeconds, 3 * Settings.IntervalNs / LinkClock.Second);
         var error = VrrpTrailer.Check(
             payload, advert, sender, Settings.TrailerKeys, Sequences.Of(sender), LinkClock.RealTime, window,
             out var sequence);
@@ -62,7 +62,7 @@ internal sealed class LinkRouter(
             Sequences.Keep(sender, sequence);
         }
 
-        return AdvertChecks.JudgeTrailer(Settings.TrailerMode, error);
+        return AdvertChecks.ValidateTrailer(Settings.TrailerMode, error);
     }
 }
 
@@ -88,7 +88,7 @@ internal sealed class LinkPort(
     public VrrpAddress[] Own { get; } = new VrrpAddress[routers.Length];
 
     /// <summary>The number of IP protocol 112 packets that matched no router on this interface.</summary>
-    public long Strangers { get; set; }
+    public long UnmatchedPackets { get; set; }
 
     /// <summary>The link state that was last reported to the routers.</summary>
     public bool IsUp { get; set; } = device.IsUp;

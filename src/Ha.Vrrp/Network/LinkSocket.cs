@@ -16,7 +16,7 @@ internal sealed unsafe class LinkSocket : IDisposable
     // TC_PRIO_CONTROL: these frames go first if the device has several queues.
     private const int ControlPriority = 7;
 
-    private readonly byte* _room;
+    private readonly byte* _buffer;
     private readonly byte* _control;
     private readonly LinkNative.Message* _message;
     private readonly LinkNative.PacketAddress* _address;
@@ -40,16 +40,16 @@ internal sealed unsafe class LinkSocket : IDisposable
         Set(LinkNative.LevelSocket, LinkNative.Priority, ControlPriority);
         Set(LinkNative.LevelPacket, LinkNative.PacketIgnoreOutgoing, 1);
         Filter(Descriptor, LinkFilter.Of(addresses));
-        _room = (byte*)NativeMemory.AllocZeroed(FrameBytes);
+        _buffer = (byte*)NativeMemory.AllocZeroed(FrameBytes);
         _control = (byte*)NativeMemory.AllocZeroed(ControlBytes);
         _message = (LinkNative.Message*)NativeMemory.AllocZeroed((nuint)sizeof(LinkNative.Message));
         _address = (LinkNative.PacketAddress*)NativeMemory.AllocZeroed((nuint)sizeof(LinkNative.PacketAddress));
         var piece = (LinkNative.Piece*)NativeMemory.AllocZeroed((nuint)sizeof(LinkNative.Piece));
-        piece->Start = _room;
+        piece->Start = _buffer;
         piece->Length = FrameBytes;
         _message->Pieces = piece;
         _message->PieceCount = 1;
-        Listen(device);
+        Bind(device);
 
         // Join the VRRP multicast groups, so that the NIC accepts them and switches with IGMP or MLD snooping forward
         // them.
@@ -61,7 +61,7 @@ internal sealed unsafe class LinkSocket : IDisposable
     public int Descriptor { get; }
 
     /// <summary>The last frame received. The next receive overwrites it.</summary>
-    public ReadOnlySpan<byte> Frame => new(_room, Length);
+    public ReadOnlySpan<byte> Frame => new(_buffer, Length);
 
     /// <summary>The length of <see cref="Frame"/>.</summary>
     public int Length { get; private set; }
@@ -103,7 +103,7 @@ internal sealed unsafe class LinkSocket : IDisposable
     }
 
     /// <summary>Binds the socket to an interface for both sending and receiving.</summary>
-    public void Listen(int device)
+    public void Bind(int device)
     {
         _device = device;
         var address = new LinkNative.PacketAddress
@@ -122,7 +122,7 @@ internal sealed unsafe class LinkSocket : IDisposable
         _ = Libc.close(_joined4);
         _ = Libc.close(_joined6);
         NativeMemory.Free(_message->Pieces);
-        NativeMemory.Free(_room);
+        NativeMemory.Free(_buffer);
         NativeMemory.Free(_control);
         NativeMemory.Free(_message);
         NativeMemory.Free(_address);

@@ -25,7 +25,7 @@ public static unsafe class RealTime
     public const int LoopPriority = 50;
 
     /// <summary>The SCHED_FIFO priority of the address thread.</summary>
-    public const int HandPriority = 49;
+    public const int AddressThreadPriority = 49;
 
     /// <summary>The SCHED_FIFO priority of the guard.</summary>
     public const int GuardPriority = 48;
@@ -36,12 +36,12 @@ public static unsafe class RealTime
     /// <summary>Switches the calling thread to SCHED_FIFO. New threads and child processes do not inherit the
     /// policy.</summary>
     /// <returns>False if this is not permitted.</returns>
-    public static bool EnterAlone(int priority) =>
+    public static bool TryEnter(int priority) =>
         Libc.sched_setscheduler(0, LinkNative.SchedulingFifo | LinkNative.ResetOnFork, &priority) == 0;
 
-    /// <summary>Does the same as <see cref="EnterAlone"/>, but explains a failure.</summary>
+    /// <summary>Does the same as <see cref="TryEnter"/>, but explains a failure.</summary>
     /// <returns>An error message, or empty on success.</returns>
-    public static string Enter(int priority) => EnterAlone(priority)
+    public static string Enter(int priority) => TryEnter(priority)
         ? ""
         : $"no real-time priority: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}; "
             + "it needs root or CAP_SYS_NICE, and in a control group its share of real time";
@@ -58,13 +58,13 @@ public static unsafe class RealTime
     /// made real-time, because the runtime would assign its own priorities, and a thread that spins on a lock could
     /// then starve the lock's holder.</summary>
     /// <returns>False if this is not permitted.</returns>
-    public static bool PreferAll()
+    public static bool ReniceAllThreads()
     {
         var isDone = true;
         foreach (var path in Directory.EnumerateDirectories("/proc/self/task"))
         {
             var thread = uint.Parse(Path.GetFileName(path), NumberStyles.None, CultureInfo.InvariantCulture);
-            isDone &= Libc.setpriority(NativeProcess.OneProcess, thread, HighestNice) == 0;
+            isDone &= Libc.setpriority(NativeProcess.PrioProcess, thread, HighestNice) == 0;
         }
 
         return isDone;

@@ -11,7 +11,7 @@ internal static class RouteMessages
 {
     /// <summary>The routing protocol tag that <c>ip route</c> shows as "proto 112". It reuses VRRP's IP protocol
     /// number.</summary>
-    public const byte Ours = 112;
+    public const byte ProtocolTag = 112;
 
     private const ushort NewRoute = 24;
     private const ushort DeleteRoute = 25;
@@ -46,7 +46,7 @@ internal static class RouteMessages
         var isAlone = route.Hops.Count == 1;
         message.Bytes(
             FamilyOf(route.To.Address), (byte)route.To.Length, 0, route.Service, table < 256 ? (byte)table : (byte)0,
-            Ours, route.Scope ?? ScopeOf(route), KindOf(route.Kind));
+            ProtocolTag, route.Scope ?? ScopeOf(route), KindOf(route.Kind));
         message.Number(isAlone && route.Hops[0].IsOnLink ? OnLink : 0u);
         if (route.To.Length > 0)
         {
@@ -106,7 +106,7 @@ internal static class RouteMessages
             table < 256 ? (byte)table : (byte)0, 0, 0, ActionOf(rule.Action));
         message.Number(rule.IsNot ? Invert : 0u);
         message.Put(6, priority);
-        message.Put(21, [Ours]);
+        message.Put(21, [ProtocolTag]);
         PutPrefix(message, 1, rule.To);
         PutPrefix(message, 2, rule.From);
         if (table > 0)

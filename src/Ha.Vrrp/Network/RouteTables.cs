@@ -5,7 +5,7 @@ namespace Ha.Vrrp.Network;
 /// <summary>Resolves routing table names from iproute2's rt_tables files. Source: ip-route(8).</summary>
 public static class RouteTables
 {
-    private static readonly string[] s_folders = ["/etc/iproute2", "/usr/share/iproute2", "/usr/lib/iproute2"];
+    private static readonly string[] s_directories = ["/etc/iproute2", "/usr/share/iproute2", "/usr/lib/iproute2"];
 
     /// <summary>Returns the number of a routing table.</summary>
     /// <param name="name">A table name or number.</param>
@@ -19,7 +19,7 @@ public static class RouteTables
         _ => Files().SelectMany(Lines).FirstOrDefault(line => line.Name == name).Number,
     };
 
-    private static IEnumerable<string> Files() => s_folders.SelectMany(folder =>
+    private static IEnumerable<string> Files() => s_directories.SelectMany(folder =>
         Directory.Exists($"{folder}/rt_tables.d")
             ? Directory.EnumerateFiles($"{folder}/rt_tables.d", "*.conf").Order(StringComparer.Ordinal).Prepend($"{folder}/rt_tables")
             : [$"{folder}/rt_tables"]);

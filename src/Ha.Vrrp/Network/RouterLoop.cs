@@ -29,7 +29,7 @@ internal sealed unsafe class RouterLoop : IDisposable
     private const long ConflictGapNs = 500 * LinkClock.Millisecond;
 
     // The maximum number of frames read from one interface per pass, so that a flood cannot starve the timers.
-    private const int MostFrames = 256;
+    private const int MaxFrames = 256;
     private const int QueueSize = 1024;
     private const int FloorEvery = 512;
 
@@ -39,11 +39,11 @@ internal sealed unsafe class RouterLoop : IDisposable
     private readonly VirtualRouterState[] _states;
     private readonly RouterGroup[] _groups;
     private readonly RouterGroup[] _groupOf;
-    private readonly AddressHand _hand;
-    private readonly LinkSignal _told;
+    private readonly AddressThread _addressThread;
+    private readonly LinkSignal _eventSignal;
     private readonly KernelWatch _watch;
-    private readonly GuardBoard? _board;
-    private readonly LinkRing<LinkCommand> _commands = new(QueueSize);
+    private readonly GuardSharedMemory? _board;
+    private readonly SpscQueue<LinkCommand> _commands = new(QueueSize);
     private readonly LinkSignal _signal = new();
     private readonly LinkSignal _pause = new();
     private readonly LinkNative.PollEntry[] _polled;
@@ -59,13 +59,13 @@ internal sealed unsafe class RouterLoop : IDisposable
     /// <param name="routers">The virtual routers.</param>
     /// <param name="ports">Their interfaces.</param>
     /// <param name="groups">The sync groups.</param>
-    /// <param name="hand">The address thread.</param>
+    /// <param name="addressThread">The address thread.</param>
     /// <param name="watch">The kernel's link and address notifications.</param>
-    /// <param name="told">Raised when an event is queued.</param>
+    /// <param name="eventSignal">Raised when an event is queued.</param>
     /// <param name="board">The memory shared with the guard; null if there is no guard.</param>
     public RouterLoop(
-        LinkRouter[] routers, LinkPort[] ports, RouterGroup[] groups, AddressHand hand, KernelWatch watch,
-        LinkSignal told, GuardBoard? board)
+        LinkRouter[] routers, LinkPort[] ports, RouterGroup[] groups, AddressThread addressThread, KernelWatch watch,
+        LinkSignal eventSignal, GuardSharedMemory? board)
     {
         _board = board;
         _routers = routers;
@@ -75,9 +75,9 @@ internal sealed unsafe class RouterLoop : IDisposable
         _settings = [.. routers.Select(router => router.Settings)];
         _states = new VirtualRouterState[routers.Length];
         Array.Fill(_states, VirtualRouterState.Initial);
-        _hand = hand;
+        _addressThread = addressThread;
         _watch = watch;
-        _told = told;
+        _eventSignal = eventSignal;
         _effects = GC.AllocateArray<VirtualRouterEffect>(SyncGroupMachine.MaxEffects(routers.Length), pinned: true);
         _polled = GC.AllocateArray<LinkNative.PollEntry>(ports.Length + 2, pinned: true);
         _polled[0] = new LinkNative.PollEntry { Descriptor = _signal.Descriptor, Events = LinkNative.PollIn };
@@ -99,7 +99,7 @@ internal sealed unsafe class RouterLoop : IDisposable
     public LatenessMeter Lateness { get; } = new();
 
     /// <summary>The events for the non-real-time threads.</summary>
-    public LinkRing<LinkEvent> Events { get; } = new(QueueSize);
+    public SpscQueue<VrrpLinkEvent> Events { get; } = new(QueueSize);
 
     /// <summary>Why the thread has no real-time priority; empty if it has.</summary>
     public string PriorityProblem { get; private set; } = "";
@@ -113,7 +113,7 @@ internal sealed unsafe class RouterLoop : IDisposable
 
     /// <summary>Queues an event for a router's state machine. Safe to call from any thread.</summary>
     /// <returns>False if the queue is full.</returns>
-    public bool Tell(int router, in VirtualRouterEvent what)
+    public bool Enqueue(int router, in VirtualRouterEvent what)
     {
         lock (_askGate)
         {
@@ -204,7 +204,7 @@ internal sealed unsafe class RouterLoop : IDisposable
             Lateness.Add(late);
             if (++_measured % FloorEvery == 0)
             {
-                TellFloor(now);
+                UpdateFloor(now);
             }
         }
 
@@ -217,7 +217,7 @@ internal sealed unsafe class RouterLoop : IDisposable
         }
     }
 
-    private void TellFloor(long now)
+    private void UpdateFloor(long now)
     {
         var floor = Lateness.Floor;
         for (var router = 0; router < _routers.Length; router++)
@@ -246,7 +246,7 @@ internal sealed unsafe class RouterLoop : IDisposable
         for (var port = 0; port < _ports.Length; port++)
         {
             var socket = _ports[port].Socket;
-            for (var count = 0; count < MostFrames && socket.TryReceive(); count++)
+            for (var count = 0; count < MaxFrames && socket.TryReceive(); count++)
             {
                 if (LinkFrame.TryRead(socket.Frame, out var frame))
                 {
@@ -269,10 +269,10 @@ internal sealed unsafe class RouterLoop : IDisposable
         var carrier = new VrrpCarrier(
             sender, VrrpAddress.Read(bytes.Slice(frame.Target, frame.AddressBytes)), frame.TimeToLive);
         var payload = bytes.Slice(frame.Payload, frame.Length);
-        var verdict = AdvertChecks.Judge(port.Settings, port.Own, payload, carrier, VrrpPolicy.Dual, out var advert);
+        var verdict = AdvertChecks.Validate(port.Settings, port.Own, payload, carrier, VrrpPolicy.Dual, out var advert);
         if (verdict.Router < 0)
         {
-            port.Strangers++;
+            port.UnmatchedPackets++;
             return;
         }
 
@@ -282,13 +282,13 @@ internal sealed unsafe class RouterLoop : IDisposable
         var at = Math.Clamp(port.Socket.ArrivedAt, router.SeenAt, LinkClock.Now);
         router.SeenAt = at;
         var discard = verdict.Discard == VrrpDiscard.None
-            ? router.JudgeTrailer(payload, advert, sender) : verdict.Discard;
+            ? router.ValidateTrailer(payload, advert, sender) : verdict.Discard;
         if (discard != VrrpDiscard.None)
         {
             router.Counters.Discard((int)discard);
-            Tell(new LinkEvent
+            PostEvent(new VrrpLinkEvent
             {
-                Kind = LinkEventKind.Discarded,
+                Kind = VrrpLinkEventKind.Discarded,
                 Router = index,
                 Address = sender,
                 Number = (int)discard,
@@ -318,7 +318,8 @@ internal sealed unsafe class RouterLoop : IDisposable
                 {
                     router.ConflictAt = at;
                     router.Counters.Conflicts++;
-                    Tell(new LinkEvent { Kind = LinkEventKind.Conflict, Router = index, Address = address });
+                    PostEvent(
+                        new VrrpLinkEvent { Kind = VrrpLinkEventKind.Conflict, Router = index, Address = address });
                     Step(index, VirtualRouterEvent.Of(VirtualRouterEventKind.ConflictSeen), LinkClock.Now);
                 }
             }
@@ -332,7 +333,7 @@ internal sealed unsafe class RouterLoop : IDisposable
             return;
         }
 
-        for (var count = 0; count < MostFrames && _watch.TryTake(out var notice); count++)
+        for (var count = 0; count < MaxFrames && _watch.TryTake(out var notice); count++)
         {
             switch (notice.Kind)
             {
@@ -343,7 +344,7 @@ internal sealed unsafe class RouterLoop : IDisposable
                     TakeAddress(notice.Address);
                     break;
                 default:
-                    Tell(new LinkEvent { Kind = LinkEventKind.Addresses });
+                    PostEvent(new VrrpLinkEvent { Kind = VrrpLinkEventKind.Addresses });
                     break;
             }
         }
@@ -360,7 +361,7 @@ internal sealed unsafe class RouterLoop : IDisposable
             }
 
             port.IsUp = isUp;
-            Tell(new LinkEvent { Kind = LinkEventKind.Link, Router = link.Device, Number = isUp ? 1 : 0 });
+            PostEvent(new VrrpLinkEvent { Kind = VrrpLinkEventKind.Link, Router = link.Device, Number = isUp ? 1 : 0 });
             foreach (var router in port.Routers)
             {
                 Step(router, VirtualRouterEvent.LinkChanged(isUp), LinkClock.Now);
@@ -385,16 +386,17 @@ internal sealed unsafe class RouterLoop : IDisposable
                 isOurs = true;
                 if (!notice.IsNew && _states[index].Role == VirtualRouterRole.Active && !_settings[index].IsOwner)
                 {
-                    _hand.Ask(HandOrder.Install, index);
-                    _hand.Ask(HandOrder.Announce, index);
-                    Tell(new LinkEvent { Kind = LinkEventKind.Restored, Router = index, Address = notice.Address });
+                    _addressThread.Enqueue(AddressOrder.Install, index);
+                    _addressThread.Enqueue(AddressOrder.Announce, index);
+                    PostEvent(new VrrpLinkEvent { Kind = VrrpLinkEventKind.Restored, Router = index,
+                        Address = notice.Address });
                 }
             }
         }
 
         if (!isOurs)
         {
-            Tell(new LinkEvent { Kind = LinkEventKind.Addresses, Router = notice.Device });
+            PostEvent(new VrrpLinkEvent { Kind = VrrpLinkEventKind.Addresses, Router = notice.Device });
         }
     }
 
@@ -402,7 +404,7 @@ internal sealed unsafe class RouterLoop : IDisposable
     {
         if (what.Kind is VirtualRouterEventKind.Start or VirtualRouterEventKind.OwnAddressChanged)
         {
-            _routers[index].Port.Own[_routers[index].Place] = what.Address;
+            _routers[index].Port.Own[_routers[index].IndexOnPort] = what.Address;
         }
 
         var group = _groupOf[index];
@@ -415,11 +417,11 @@ internal sealed unsafe class RouterLoop : IDisposable
         Volatile.Write(ref _version, _version + 1);
         foreach (ref readonly var effect in buffer.Effects)
         {
-            Do(effect, group.First + effect.Router, now);
+            ApplyEffect(effect, group.First + effect.Router, now);
         }
     }
 
-    private void Do(in VirtualRouterEffect effect, int index, long now)
+    private void ApplyEffect(in VirtualRouterEffect effect, int index, long now)
     {
         var router = _routers[index];
         switch (effect.Kind)
@@ -429,21 +431,21 @@ internal sealed unsafe class RouterLoop : IDisposable
                 break;
             case VirtualRouterEffectKind.Announce:
                 router.Counters.Announced++;
-                _hand.Ask(HandOrder.Announce, index, _states[index].Announced);
+                _addressThread.Enqueue(AddressOrder.Announce, index, _states[index].Announced);
                 break;
             case VirtualRouterEffectKind.InstallAddresses:
-                _hand.Ask(HandOrder.Install, index);
+                _addressThread.Enqueue(AddressOrder.Install, index);
                 break;
             case VirtualRouterEffectKind.RemoveAddresses:
-                _hand.Ask(HandOrder.Remove, index);
+                _addressThread.Enqueue(AddressOrder.Remove, index);
                 break;
             case VirtualRouterEffectKind.Became:
                 router.Counters.BecameActive += effect.To == VirtualRouterRole.Active ? 1 : 0;
                 router.Counters.LeftActive += effect.From == VirtualRouterRole.Active ? 1 : 0;
                 router.Counters.ChangedAt = now;
-                Tell(new LinkEvent
+                PostEvent(new VrrpLinkEvent
                 {
-                    Kind = LinkEventKind.Became,
+                    Kind = VrrpLinkEventKind.Became,
                     Router = index,
                     From = effect.From,
                     To = effect.To,
@@ -453,7 +455,7 @@ internal sealed unsafe class RouterLoop : IDisposable
                 });
                 break;
             default:
-                Tell(new LinkEvent { Kind = LinkEventKind.Note, Router = index, Note = effect.Note });
+                PostEvent(new VrrpLinkEvent { Kind = VrrpLinkEventKind.Note, Router = index, Note = effect.Note });
                 break;
         }
     }
@@ -462,11 +464,11 @@ internal sealed unsafe class RouterLoop : IDisposable
     {
         var router = _routers[index];
         var isResign = effect.Priority == VirtualRouterTimes.ResignPriority;
-        if (effect.AwaitsHand)
+        if (effect.WaitsForAddresses)
         {
             // When resigning, remove the addresses before the successor takes over. When taking over, add them before
             // the previous router releases its own.
-            _hand.WaitUntilDone(isResign ? ReleaseLimitNs : InstallLimitNs);
+            _addressThread.WaitUntilDone(isResign ? ReleaseLimitNs : InstallLimitNs);
         }
 
         for (var copy = 0; copy < Math.Max(1, effect.Copies); copy++)
@@ -483,14 +485,14 @@ internal sealed unsafe class RouterLoop : IDisposable
             if (error != 0)
             {
                 router.Counters.SendErrors++;
-                Tell(new LinkEvent { Kind = LinkEventKind.SendFailed, Router = index, Number = error });
+                PostEvent(new VrrpLinkEvent { Kind = VrrpLinkEventKind.SendFailed, Router = index, Number = error });
             }
         }
     }
 
-    private void Tell(in LinkEvent what)
+    private void PostEvent(in VrrpLinkEvent what)
     {
         _ = Events.TryPut(what with { At = LinkClock.Now });
-        _told.Raise();
+        _eventSignal.Raise();
     }
 }

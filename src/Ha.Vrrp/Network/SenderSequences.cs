@@ -6,10 +6,10 @@ namespace Ha.Vrrp.Network;
 /// the key get an entry, so a small table is enough.</summary>
 internal sealed class SenderSequences
 {
-    private const int Places = 16;
+    private const int Capacity = 16;
 
-    private readonly VrrpAddress[] _senders = new VrrpAddress[Places];
-    private readonly ulong[] _sequences = new ulong[Places];
+    private readonly VrrpAddress[] _senders = new VrrpAddress[Capacity];
+    private readonly ulong[] _sequences = new ulong[Capacity];
     private int _next;
 
     /// <summary>Returns a sender's last sequence number; 0 if the sender is unknown.</summary>
@@ -26,7 +26,7 @@ internal sealed class SenderSequences
         if (at < 0)
         {
             at = _next;
-            _next = (_next + 1) % Places;
+            _next = (_next + 1) % Capacity;
             _senders[at] = sender;
         }
 

@@ -38,7 +38,7 @@ internal static class VirtualDevice
         {
             Remove(netlink, name);
             Span<byte> message = stackalloc byte[LinkMessageCodec.MaxBytes];
-            error = netlink.Ask(message[..LinkMessageCodec.EncodeMacvlan(name, parent.Index, hardware, message)]);
+            error = netlink.Request(message[..LinkMessageCodec.EncodeMacvlan(name, parent.Index, hardware, message)]);
             device = error == 0 ? LinkDevice.Find(name) : null;
         }
 
@@ -60,7 +60,7 @@ internal static class VirtualDevice
         if ((int)Libc.if_nametoindex(name) is not 0 and var index)
         {
             Span<byte> message = stackalloc byte[LinkMessageCodec.MaxBytes];
-            _ = netlink.Ask(message[..LinkMessageCodec.EncodeDelete(index, message)]);
+            _ = netlink.Request(message[..LinkMessageCodec.EncodeDelete(index, message)]);
         }
     }
 }

@@ -14,32 +14,32 @@ public sealed class VrrpLink : IDisposable
     private readonly KernelSettings _kernel;
     private readonly NetlinkSocket _netlink;
     private readonly KernelWatch _watch = new();
-    private readonly LinkSignal _told = new();
+    private readonly LinkSignal _eventSignal = new();
     private readonly List<LinkPort> _ports = [];
-    private readonly Dictionary<int, LinkSocket> _voices = [];
+    private readonly Dictionary<int, LinkSocket> _sockets = [];
     private readonly List<string> _virtualDevices = [];
-    private readonly DeviceMemory _devices;
+    private readonly VirtualDeviceRecord _devices;
     private readonly AcceptFilter _accept;
-    private readonly GuardBoard? _board;
+    private readonly GuardSharedMemory? _board;
     private readonly LinkRouter[] _routers;
     private readonly VrrpAddress[] _sources;
-    private readonly AddressHand _hand;
+    private readonly AddressThread _addressThread;
     private readonly RouterLoop _loop;
 
     /// <summary>Opens the sockets and creates the devices that the plan needs, without sending anything yet.</summary>
     /// <param name="plan">The routers to run.</param>
-    /// <param name="memory">The file that saves the original sysctl values; null for none.</param>
+    /// <param name="stateFile">The file that saves the original sysctl values; null for none.</param>
     /// <param name="board">The memory shared with the guard, whose held addresses are taken over; null if there is no
     /// guard.</param>
     /// <exception cref="LinkException">An interface is missing or the kernel refused an operation.</exception>
-    public VrrpLink(VrrpPlan plan, string? memory, GuardBoard? board = null)
+    public VrrpLink(VrrpPlan plan, string? stateFile, GuardSharedMemory? board = null)
     {
         _plan = plan;
         _board = board;
-        _devices = new DeviceMemory(memory is null ? null : $"{memory}-devices");
+        _devices = new VirtualDeviceRecord(stateFile is null ? null : $"{stateFile}-devices");
         _accept = new AcceptFilter(plan);
-        _kernel = new KernelSettings(memory);
-        _kernel.Recall();
+        _kernel = new KernelSettings(stateFile);
+        _kernel.LoadOriginals();
         _netlink = new NetlinkSocket();
         _routers = new LinkRouter[plan.Routers.Count];
         _sources = new VrrpAddress[_routers.Length];
@@ -72,20 +72,21 @@ public sealed class VrrpLink : IDisposable
                 plan.Routers[index].Members);
         }
 
-        _hand = new AddressHand(
+        _addressThread = new AddressThread(
             addresses, [.. _routers.Select(router => router.Routes)], devices,
-            [.. plan.Routers.Select(router => router.Settings.IsOwner)], _voices, _told, () => _loop!.Heartbeat, board);
-        _loop = new RouterLoop(_routers, [.. _ports], [.. plan.Groups], _hand, _watch, _told, board);
-        _devices.Sweep(_netlink, _virtualDevices);
-        _devices.Keep(_virtualDevices);
+            [.. plan.Routers.Select(router => router.Settings.IsOwner)], _sockets, _eventSignal, () => _loop!.Heartbeat,
+            board);
+        _loop = new RouterLoop(_routers, [.. _ports], [.. plan.Groups], _addressThread, _watch, _eventSignal, board);
+        _devices.RemoveStale(_netlink, _virtualDevices);
+        _devices.Save(_virtualDevices);
         _accept.Set();
     }
 
     /// <summary>The number of IP protocol 112 packets that matched no router, such as CARP packets.</summary>
-    public long Strangers => _ports.Sum(port => port.Strangers);
+    public long UnmatchedPackets => _ports.Sum(port => port.UnmatchedPackets);
 
     /// <summary>True if the guard is holding addresses for this process, so startup must be fast.</summary>
-    public bool IsAwaited => Enumerable.Range(0, _routers.Length).Any(IsKept);
+    public bool IsGuardHolding => Enumerable.Range(0, _routers.Length).Any(IsKept);
 
     /// <summary>A message for each sysctl that could not be set.</summary>
     public IReadOnlyList<string> Problems { get; private set; } = [];
@@ -112,16 +113,16 @@ public sealed class VrrpLink : IDisposable
         var isKept = new bool[_routers.Length];
         for (var index = 0; index < _routers.Length; index++)
         {
-            isKept[index] = _board?.TryPass(index, AddressHolder.Guard, AddressHolder.Process) == true;
+            isKept[index] = _board?.TryTransfer(index, AddressHolder.Guard, AddressHolder.Process) == true;
         }
 
-        _hand.Sweep(isKept);
-        _hand.Start();
+        _addressThread.RemoveStale(isKept);
+        _addressThread.Start();
         for (var index = 0; index < _routers.Length; index++)
         {
             var rank = VirtualRouterEvent.Of(VirtualRouterEventKind.RankChanged);
-            _ = _loop.Tell(index, rank with { Number = _plan.Routers[index].Rank });
-            _ = _loop.Tell(
+            _ = _loop.Enqueue(index, rank with { Number = _plan.Routers[index].Rank });
+            _ = _loop.Enqueue(
                 index, VirtualRouterEvent.Start(
                     _sources[index], DeviceOf(_routers[index].Settings.Interface).IsUp, isKept[index]));
         }
@@ -130,29 +131,30 @@ public sealed class VrrpLink : IDisposable
     }
 
     /// <summary>Queues an event for a router's state machine. Returns false if the queue is full.</summary>
-    public bool Tell(int router, in VirtualRouterEvent what) => _loop.Tell(router, what);
+    public bool Enqueue(int router, in VirtualRouterEvent what) => _loop.Enqueue(router, what);
 
     /// <summary>Waits until an event is available.</summary>
     /// <param name="limit">The timeout.</param>
-    public void Wait(TimeSpan limit) => _ = _told.Wait(limit.Ticks * 100);
+    public void Wait(TimeSpan limit) => _ = _eventSignal.Wait(limit.Ticks * 100);
 
     /// <summary>Wakes the thread that is blocked in <see cref="Wait"/>.</summary>
-    public void Wake() => _told.Raise();
+    public void Wake() => _eventSignal.Raise();
 
     /// <summary>Dequeues an event. Only one thread may call this.</summary>
-    public bool TryTake(out LinkEvent what) => _loop.Events.TryTake(out what) || _hand.Events.TryTake(out what);
+    public bool TryTake(out VrrpLinkEvent what) =>
+        _loop.Events.TryTake(out what) || _addressThread.Events.TryTake(out what);
 
     /// <summary>Returns a snapshot of a router's state.</summary>
     public VirtualRouterState StateOf(int router) => _loop.Snapshot(router);
 
     /// <summary>Returns true while a router's addresses are installed.</summary>
-    public bool Holds(int router) => _hand.Holds(router);
+    public bool Holds(int router) => _addressThread.Holds(router);
 
     /// <summary>Returns a router's statistics.</summary>
     public RouterCounters CountersOf(int router) => _routers[router].Counters;
 
     /// <summary>Rereads each router's source address and notifies the router if it has changed.</summary>
-    public void LookAtAddresses()
+    public void RefreshSourceAddresses()
     {
         for (var index = 0; index < _routers.Length; index++)
         {
@@ -161,7 +163,7 @@ public sealed class VrrpLink : IDisposable
             if (source != _sources[index])
             {
                 _sources[index] = source;
-                _ = _loop.Tell(
+                _ = _loop.Enqueue(
                     index, VirtualRouterEvent.Of(VirtualRouterEventKind.OwnAddressChanged) with { Address = source });
             }
         }
@@ -173,7 +175,7 @@ public sealed class VrrpLink : IDisposable
 
     /// <summary>Before shutdown, starts a planned handover of every active "free" router and waits until it completes
     /// or times out.</summary>
-    public void Leave()
+    public void HandOver()
     {
         var limit = LinkClock.Now;
         for (var index = 0; index < _routers.Length; index++)
@@ -181,7 +183,7 @@ public sealed class VrrpLink : IDisposable
             var settings = _routers[index].Settings;
             if (settings is { Class: VipClass.Free, IsOwner: false }
                 && _loop.Snapshot(index).Role == VirtualRouterRole.Active
-                && _loop.Tell(index, VirtualRouterEvent.Of(VirtualRouterEventKind.Yield)))
+                && _loop.Enqueue(index, VirtualRouterEvent.Of(VirtualRouterEventKind.Yield)))
             {
                 limit = Math.Max(limit, LinkClock.Now + VirtualRouterTimes.LeaveNs(settings, 0));
             }
@@ -202,16 +204,16 @@ public sealed class VrrpLink : IDisposable
     public void Dispose()
     {
         _loop.End();
-        _hand.Dispose();
+        _addressThread.Dispose();
         foreach (var name in _virtualDevices)
         {
             VirtualDevice.Remove(_netlink, name);
         }
 
-        _devices.Forget();
+        _devices.Delete();
         _accept.Clear();
         _kernel.Restore();
-        foreach (var socket in _voices.Values)
+        foreach (var socket in _sockets.Values)
         {
             socket.Dispose();
         }
@@ -224,7 +226,7 @@ public sealed class VrrpLink : IDisposable
         _loop.Dispose();
         _watch.Dispose();
         _netlink.Dispose();
-        _told.Dispose();
+        _eventSignal.Dispose();
     }
 
     // Opens a socket on every interface that carries advertisements or a virtual IP.
@@ -247,7 +249,7 @@ public sealed class VrrpLink : IDisposable
                 .Select(address => (uint)address.Address.Bits)
                 .Distinct().ToList();
             var socket = new LinkSocket(device.Index, watched);
-            _voices[device.Index] = socket;
+            _sockets[device.Index] = socket;
             _ports.Add(new LinkPort(
                 device, socket, routers, [.. routers.Select(index => _plan.Routers[index].Settings)]));
             var hasVirtualMac = routers.Any(index => _plan.Routers[index].Settings.UsesVirtualMac);
@@ -277,7 +279,7 @@ public sealed class VrrpLink : IDisposable
 
     private AdvertSender SenderOf(VirtualRouterSettings settings, LinkDevice parent)
     {
-        var socket = _voices[parent.Index];
+        var socket = _sockets[parent.Index];
         var peers = settings.Transport == VrrpTransport.Unicast
             ? new PeerSocket(
                 settings.Source.ToIPAddress(), [.. settings.Peers.Select(peer => peer.Address.ToIPAddress())],

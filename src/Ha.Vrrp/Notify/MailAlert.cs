@@ -19,8 +19,8 @@ internal static class MailAlert
     private const int Port = 25;
 
     // RFC 5321, section 4.5.3.1.5, limits a reply line to 512 bytes, but some servers exceed that.
-    private const int MostLetters = 4096;
-    private const int MostLines = 100;
+    private const int MaxLineLength = 4096;
+    private const int MaxReplyLines = 100;
 
     /// <summary>Sends the email.</summary>
     /// <exception cref="IOException">The server rejected the email or sent an invalid reply.</exception>
@@ -44,7 +44,7 @@ internal static class MailAlert
     {
         var from = PlainText.Line(alerts.SmtpFrom);
         var to = alerts.SmtpTo.Select(PlainText.Line).ToList();
-        var subject = PlainText.Line($"{change.Router} on {host}: {RoleChange.Word(change.To)}");
+        var subject = PlainText.Line($"{change.Router} on {host}: {RoleChange.RoleName(change.To)}");
         return
         [
             $"EHLO {Dns.GetHostName()}",
@@ -59,7 +59,7 @@ internal static class MailAlert
 
     private static async Task Expect(StreamReader reader, CancellationToken limit)
     {
-        for (var count = 0; count < MostLines; count++)
+        for (var count = 0; count < MaxReplyLines; count++)
         {
             var line = await LineOf(reader, limit);
             if (line.Length > 3 && line[3] == '-')
@@ -89,9 +89,9 @@ internal static class MailAlert
                 return line.ToString().TrimEnd('\r');
             }
 
-            if (line.Append(letter[0]).Length > MostLetters)
+            if (line.Append(letter[0]).Length > MaxLineLength)
             {
-                throw new IOException($"the mail server says more than {MostLetters} letters in a line");
+                throw new IOException($"the mail server says more than {MaxLineLength} letters in a line");
             }
         }
 

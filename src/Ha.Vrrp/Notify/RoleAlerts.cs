@@ -12,18 +12,18 @@ namespace Ha.Vrrp.Notify;
 internal sealed class RoleAlerts : IAsyncDisposable
 {
     // The queue size per recipient. Further alerts are dropped and logged.
-    private const int MostWaiting = 256;
+    private const int MaxQueued = 256;
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
     // Limits how long shutdown waits for the backlog of an unresponsive recipient.
-    private static readonly TimeSpan s_farewell = TimeSpan.FromSeconds(12);
+    private static readonly TimeSpan s_shutdownTimeout = TimeSpan.FromSeconds(12);
 
     private readonly VrrpAlerts _alerts;
     private readonly string _host;
     private readonly Action<string> _log;
     private readonly TimeSpan _timeout;
     private readonly CancellationTokenSource _end = new();
-    private readonly List<(string Name, Channel<RoleChange> Waiting, Task Running)> _ways = [];
+    private readonly List<(string Name, Channel<RoleChange> Waiting, Task Running)> _recipients = [];
     private readonly HttpClient _web = new() { Timeout = Timeout.InfiniteTimeSpan };
 
     /// <summary>Starts a delivery task for each configured recipient.</summary>
@@ -40,20 +40,20 @@ internal sealed class RoleAlerts : IAsyncDisposable
     }
 
     /// <summary>Queues a role change for all recipients without blocking.</summary>
-    public void Tell(RoleChange change)
+    public void Enqueue(RoleChange change)
     {
-        foreach (var way in _ways.Where(way => !way.Waiting.Writer.TryWrite(change)))
+        foreach (var way in _recipients.Where(way => !way.Waiting.Writer.TryWrite(change)))
         {
-            _log($"the {way.Name} is {MostWaiting} alerts behind; this one is lost: {change}");
+            _log($"the {way.Name} is {MaxQueued} alerts behind; this one is lost: {change}");
         }
     }
 
     /// <summary>Waits until all queued alerts have been delivered or have timed out.</summary>
     public async ValueTask DisposeAsync()
     {
-        _end.CancelAfter(s_farewell);
-        _ways.ForEach(way => way.Waiting.Writer.Complete());
-        await Task.WhenAll(_ways.Select(way => way.Running));
+        _end.CancelAfter(s_shutdownTimeout);
+        _recipients.ForEach(way => way.Waiting.Writer.Complete());
+        await Task.WhenAll(_recipients.Select(way => way.Running));
         _web.Dispose();
         _end.Dispose();
     }
@@ -62,12 +62,12 @@ internal sealed class RoleAlerts : IAsyncDisposable
     {
         if (target.Length > 0)
         {
-            var waiting = Channel.CreateBounded<RoleChange>(MostWaiting);
-            _ways.Add((name, waiting, TellInOrder(name, waiting.Reader, tell)));
+            var waiting = Channel.CreateBounded<RoleChange>(MaxQueued);
+            _recipients.Add((name, waiting, DeliverInOrder(name, waiting.Reader, tell)));
         }
     }
 
-    private async Task TellInOrder(
+    private async Task DeliverInOrder(
         string name, ChannelReader<RoleChange> changes, Func<RoleChange, CancellationToken, Task> tell)
     {
         await foreach (var change in changes.ReadAllAsync())
@@ -93,7 +93,7 @@ internal sealed class RoleAlerts : IAsyncDisposable
     // If the pipe has no reader, the alert is dropped instead of blocking.
     private Task Write(RoleChange change, CancellationToken limit)
     {
-        if (NoticePipe.TryWrite(_alerts.Fifo, change + "\n") is { Length: > 0 } error)
+        if (NotifyPipe.TryWrite(_alerts.Fifo, change + "\n") is { Length: > 0 } error)
         {
             _log($"the pipe {_alerts.Fifo} was not told: {error}");
         }
@@ -110,9 +110,9 @@ internal sealed class RoleAlerts : IAsyncDisposable
             json.WriteString("schema", "ha/vrrp-alert/1");
             json.WriteString("host", _host);
             json.WriteString("router", change.Router);
-            json.WriteString("from", RoleChange.Word(change.From));
-            json.WriteString("to", RoleChange.Word(change.To));
-            json.WriteString("cause", RoleChange.Words(change.Cause));
+            json.WriteString("from", RoleChange.RoleName(change.From));
+            json.WriteString("to", RoleChange.RoleName(change.To));
+            json.WriteString("cause", RoleChange.CauseText(change.Cause));
             json.WriteNumber("priority", change.Priority);
             json.WriteString("at", change.At);
             json.WriteEndObject();

@@ -15,7 +15,7 @@ public sealed record RoleChange(
     string Router, VirtualRouterRole From, VirtualRouterRole To, RoleCause Cause, int Priority, DateTimeOffset At)
 {
     /// <summary>Returns a role's name as shown in output.</summary>
-    public static string Word(VirtualRouterRole role) => role switch
+    public static string RoleName(VirtualRouterRole role) => role switch
     {
         VirtualRouterRole.Active => "active",
         VirtualRouterRole.Backup => "backup",
@@ -24,7 +24,7 @@ public sealed record RoleChange(
     };
 
     /// <summary>Returns the description of a cause as shown in output.</summary>
-    public static string Words(RoleCause cause) => cause switch
+    public static string CauseText(RoleCause cause) => cause switch
     {
         RoleCause.Started => "started",
         RoleCause.Stopped => "stopped",
@@ -52,5 +52,5 @@ public sealed record RoleChange(
     /// <summary>Formats the change as the line that is written to the journal and the named pipe.</summary>
     public override string ToString() => PlainText.Line(string.Create(
         CultureInfo.InvariantCulture,
-        $"router \"{Router}\" {Word(From)} {Word(To)} {Priority} \"{Words(Cause)}\""));
+        $"router \"{Router}\" {RoleName(From)} {RoleName(To)} {Priority} \"{CauseText(Cause)}\""));
 }

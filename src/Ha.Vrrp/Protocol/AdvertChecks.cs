@@ -19,7 +19,7 @@ public static class AdvertChecks
     /// <param name="carrier">The packet's source, destination and TTL.</param>
     /// <param name="policy">Which RFC's rules to apply.</param>
     /// <param name="advert">The decoded advertisement; the default value if the payload is malformed.</param>
-    public static VrrpVerdict Judge(
+    public static VrrpVerdict Validate(
         ReadOnlySpan<VirtualRouterSettings> routers, ReadOnlySpan<VrrpAddress> own, ReadOnlySpan<byte> payload,
         in VrrpCarrier carrier, VrrpPolicy policy, out VrrpAdvert advert)
     {
@@ -37,11 +37,11 @@ public static class AdvertChecks
 
         var router = routers[index];
         var discard = advert.Version == 2
-            ? JudgeVersion2(router, payload, advert, carrier, out var remarks)
-            : JudgeVersion3(router, payload, advert, carrier, policy, out remarks);
+            ? ValidateVersion2(router, payload, advert, carrier, out var remarks)
+            : ValidateVersion3(router, payload, advert, carrier, policy, out remarks);
         if (discard == VrrpDiscard.None)
         {
-            discard = JudgeWay(router, own, carrier);
+            discard = ValidateEndpoints(router, own, carrier);
         }
 
         return new VrrpVerdict(
@@ -61,7 +61,7 @@ public static class AdvertChecks
 
     /// <summary>Returns the discard reason, if any, for a result of the HMAC trailer check under the given
     /// mode.</summary>
-    public static VrrpDiscard JudgeTrailer(VrrpTrailerMode mode, VrrpTrailerError error) => (mode, error) switch
+    public static VrrpDiscard ValidateTrailer(VrrpTrailerMode mode, VrrpTrailerError error) => (mode, error) switch
     {
         (VrrpTrailerMode.Off, _) or (_, VrrpTrailerError.None) => VrrpDiscard.None,
         (VrrpTrailerMode.ReceiveOnly or VrrpTrailerMode.Permissive, VrrpTrailerError.Missing) => VrrpDiscard.None,
@@ -89,7 +89,7 @@ public static class AdvertChecks
         return -1;
     }
 
-    private static VrrpDiscard JudgeVersion3(
+    private static VrrpDiscard ValidateVersion3(
         VirtualRouterSettings router, ReadOnlySpan<byte> payload, in VrrpAdvert advert, in VrrpCarrier carrier,
         VrrpPolicy policy, out VrrpRemarks remarks)
     {
@@ -126,7 +126,7 @@ public static class AdvertChecks
         return discard;
     }
 
-    private static VrrpDiscard JudgeVersion2(
+    private static VrrpDiscard ValidateVersion2(
         VirtualRouterSettings router, ReadOnlySpan<byte> payload, in VrrpAdvert advert, in VrrpCarrier carrier,
         out VrrpRemarks remarks)
     {
@@ -147,7 +147,7 @@ public static class AdvertChecks
 
     // Checks source and destination. A multicast router accepts multicast, and unicast from its configured peers. A
     // unicast router accepts only unicast from its peers.
-    private static VrrpDiscard JudgeWay(
+    private static VrrpDiscard ValidateEndpoints(
         VirtualRouterSettings router, ReadOnlySpan<VrrpAddress> own, in VrrpCarrier carrier)
     {
         foreach (var address in own)

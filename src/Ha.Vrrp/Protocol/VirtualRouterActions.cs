@@ -10,7 +10,7 @@ internal static class VirtualRouterActions
 
     /// <summary>Removes the addresses unless they are to be kept, and then sends the given number of priority 0
     /// advertisements.</summary>
-    internal static void LetGo(
+    internal static void ReleaseAddresses(
         VirtualRouterSettings settings, in VirtualRouterState state, bool isKept, int copies, ref EffectBuffer effects)
     {
         if (!isKept)
@@ -22,25 +22,25 @@ internal static class VirtualRouterActions
         {
             SendAdvert(
                 settings, state, VirtualRouterTimes.ResignPriority, copies, ref effects,
-                settings.Class == VipClass.Fenced && !isKept ? state.Epoch : 0, awaitsHand: !isKept);
+                settings.Class == VipClass.Fenced && !isKept ? state.Epoch : 0, waitsForAddresses: !isKept);
         }
     }
 
     /// <summary>Emits an effect that sends the given number of copies of one advertisement.</summary>
     internal static void SendAdvert(
         VirtualRouterSettings settings, in VirtualRouterState state, byte priority, int copies,
-        ref EffectBuffer effects, ulong releasedEpoch = 0, bool awaitsHand = false) => effects.Add(
+        ref EffectBuffer effects, ulong releasedEpoch = 0, bool waitsForAddresses = false) => effects.Add(
         new VirtualRouterEffect
         {
             Kind = VirtualRouterEffectKind.SendAdvert,
-            AwaitsHand = awaitsHand,
+            WaitsForAddresses = waitsForAddresses,
             Priority = priority,
             Copies = copies,
             IntervalCs = (int)(VirtualRouterTimes.IntervalNs(settings, state.FloorNs)
                 / VirtualRouterTimes.CentisecondNs),
             WithPseudoHeader = settings.IsIpv6 || settings.Checksum switch
             {
-                VrrpChecksumChoice.Auto => state.HeardChecksum == VrrpChecksumForms.PseudoHeader,
+                VrrpChecksumChoice.Auto => state.PeerChecksum == VrrpChecksumForms.PseudoHeader,
                 VrrpChecksumChoice.Rfc5798 => true,
                 _ => false,
             },
@@ -54,17 +54,17 @@ internal static class VirtualRouterActions
     internal static VirtualRouterState SendDueAdvert(
         VirtualRouterSettings settings, in VirtualRouterState state, ref EffectBuffer effects)
     {
-        var isAlone = state.HeardChecksum == VrrpChecksumForms.None && settings.Class == VipClass.Free;
-        var next = isAlone ? state with { UnheardAdverts = state.UnheardAdverts + 1 } : state;
-        var said = isAlone && next.UnheardAdverts % OtherChecksumEvery == 0
-            ? next with { HeardChecksum = VrrpChecksumForms.PseudoHeader } : next;
+        var isAlone = state.PeerChecksum == VrrpChecksumForms.None && settings.Class == VipClass.Free;
+        var next = isAlone ? state with { AdvertsWithoutPeer = state.AdvertsWithoutPeer + 1 } : state;
+        var said = isAlone && next.AdvertsWithoutPeer % OtherChecksumEvery == 0
+            ? next with { PeerChecksum = VrrpChecksumForms.PseudoHeader } : next;
         SendAdvert(settings, said, VirtualRouterTimes.Priority(settings, state.Weight), 1, ref effects);
         return next;
     }
 
     /// <summary>Begins a planned handover of addresses that may briefly be on two hosts. Sends priority 0 first and
     /// keeps the addresses until a successor advertises, so that clients see no gap.</summary>
-    internal static VirtualRouterState Leave(
+    internal static VirtualRouterState BeginHandover(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs, ref EffectBuffer effects)
     {
         SendAdvert(
@@ -80,7 +80,7 @@ internal static class VirtualRouterActions
 
     /// <summary>Cancels a handover in progress and resumes advertising, because the router was ordered to take
     /// over.</summary>
-    internal static VirtualRouterState Stay(
+    internal static VirtualRouterState CancelHandover(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs, ref EffectBuffer effects)
     {
         SendAdvert(
@@ -95,12 +95,12 @@ internal static class VirtualRouterActions
 
     /// <summary>Removes the addresses that the guard kept across a process restart, when the restarted router cannot
     /// become active.</summary>
-    internal static void LetGoOfKept(
+    internal static void ReleaseKeptAddresses(
         VirtualRouterSettings settings, in VirtualRouterState state, RoleCause cause, ref EffectBuffer effects)
     {
         if (cause == RoleCause.Resumed)
         {
-            LetGo(settings, state, isKept: false, copies: 0, ref effects);
+            ReleaseAddresses(settings, state, isKept: false, copies: 0, ref effects);
         }
     }
 
@@ -123,7 +123,7 @@ internal static class VirtualRouterActions
     }
 
     /// <summary>Sets the role, and emits a role change effect if it differs from the current one.</summary>
-    internal static VirtualRouterState Become(
+    internal static VirtualRouterState SetRole(
         in VirtualRouterState state, VirtualRouterRole role, RoleCause cause, ref EffectBuffer effects)
     {
         if (state.Role != role)
@@ -141,20 +141,20 @@ internal static class VirtualRouterActions
     }
 
     /// <summary>Emits a diagnostic note.</summary>
-    internal static void Tell(VirtualRouterNote note, ref EffectBuffer effects) =>
+    internal static void AddNote(VirtualRouterNote note, ref EffectBuffer effects) =>
         effects.Add(new VirtualRouterEffect { Kind = VirtualRouterEffectKind.Note, Note = note });
 
     /// <summary>Stops the role's timers and clears what was recorded about the active router.</summary>
-    internal static VirtualRouterState Idle(in VirtualRouterState state) => state with
+    internal static VirtualRouterState ResetTimers(in VirtualRouterState state) => state with
     {
         DownAt = VirtualRouterTimes.Never,
         AdvertAt = VirtualRouterTimes.Never,
         AnnounceAt = VirtualRouterTimes.Never,
         PreemptAt = VirtualRouterTimes.Never,
         LeavingAt = VirtualRouterTimes.Never,
-        IsWilling = false,
-        IsResignHeard = false,
-        IsLowerHeard = false,
+        IsReadyToTakeOver = false,
+        IsResignReceived = false,
+        IsPreempting = false,
         ActivePeer = default,
         ActivePriority = 0,
     };

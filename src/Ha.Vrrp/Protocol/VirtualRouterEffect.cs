@@ -81,7 +81,7 @@ public readonly record struct VirtualRouterEffect
 
     /// <summary>True if sending must wait briefly until the pending address additions or removals have
     /// completed.</summary>
-    public bool AwaitsHand { get; init; }
+    public bool WaitsForAddresses { get; init; }
 
     /// <summary>The grant that this priority 0 advertisement releases, with the addresses already removed; 0 for
     /// none.</summary>

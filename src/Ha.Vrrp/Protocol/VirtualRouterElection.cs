@@ -15,39 +15,39 @@ internal static class VirtualRouterElection
         var priority = VirtualRouterTimes.Priority(settings, state.Weight);
         if (received.Advert.Priority == VirtualRouterTimes.ResignPriority)
         {
-            return HearResign(settings, state, received, priority);
+            return OnResignation(settings, state, received, priority);
         }
 
         if (settings.IsOwner && received.Advert.Priority == VirtualRouterTimes.OwnerPriority)
         {
-            Tell(VirtualRouterNote.SecondOwner, ref effects);
+            AddNote(VirtualRouterNote.SecondOwner, ref effects);
         }
 
         var mayPreempt = (settings.Preempt || settings.IsOwner) && !state.IsYielding;
         var isLower = received.Advert.Priority < priority;
-        var waiting = isLower && mayPreempt ? BeginDelay(settings, state, nowNs) : state;
+        var waiting = isLower && mayPreempt ? StartPreemptDelay(settings, state, nowNs) : state;
         if (isLower && mayPreempt && nowNs >= waiting.PreemptAt)
         {
             // Preemption (rule S07): ignore the lower-priority advertisement, so that the down timer expires.
-            return waiting with { IsLowerHeard = true };
+            return waiting with { IsPreempting = true };
         }
 
         var interval = ActiveIntervalOf(settings, state, received.Advert);
         if (received.Advert.IntervalCs * VirtualRouterTimes.CentisecondNs != settings.IntervalNs
             && interval != state.ActiveIntervalNs)
         {
-            Tell(VirtualRouterNote.IntervalDiffers, ref effects);
+            AddNote(VirtualRouterNote.IntervalDiffers, ref effects);
         }
 
         return waiting with
         {
             ActiveIntervalNs = interval,
             DownAt = received.At + (settings.DownTimerAdverts * interval)
-                + TurnNs(settings, state, received, priority, received.Advert.Priority, interval),
+                + TakeoverDelayNs(settings, state, received, priority, received.Advert.Priority, interval),
             PreemptAt = isLower ? waiting.PreemptAt : VirtualRouterTimes.Never,
-            IsWilling = false,
-            IsResignHeard = false,
-            IsLowerHeard = false,
+            IsReadyToTakeOver = false,
+            IsResignReceived = false,
+            IsPreempting = false,
             ActivePeer = received.Address,
             ActivePriority = received.Advert.Priority,
         };
@@ -63,66 +63,66 @@ internal static class VirtualRouterElection
         var order = theirs != own ? theirs.CompareTo(own) : received.Address.CompareTo(state.Own);
         if (received.Address == state.Own)
         {
-            Tell(VirtualRouterNote.DuplicateAddress, ref effects);
+            AddNote(VirtualRouterNote.DuplicateAddress, ref effects);
             return state;
         }
 
         if (theirs == VirtualRouterTimes.ResignPriority)
         {
-            return state.IsLeaving ? state : Answer(settings, state, own, nowNs, ref effects);
+            return state.IsLeaving ? state : AdvertiseNow(settings, state, own, nowNs, ref effects);
         }
 
         if (state.IsLeaving)
         {
-            return Step(settings, state, received, own, RoleCause.YieldOrdered, ref effects);
+            return StepDown(settings, state, received, own, RoleCause.YieldOrdered, ref effects);
         }
 
         if (settings.IsOwner && theirs == VirtualRouterTimes.OwnerPriority)
         {
-            Tell(VirtualRouterNote.SecondOwner, ref effects);
+            AddNote(VirtualRouterNote.SecondOwner, ref effects);
         }
 
         if (settings.Class == VipClass.Fenced)
         {
             // For a fenced router the grant decides, not the election, so stay active even if outranked.
-            Tell(VirtualRouterNote.ActiveBesideGrant, ref effects);
-            return order < 0 ? Answer(settings, state, own, nowNs, ref effects) : state;
+            AddNote(VirtualRouterNote.ActiveBesideGrant, ref effects);
+            return order < 0 ? AdvertiseNow(settings, state, own, nowNs, ref effects) : state;
         }
 
         return order > 0
-            ? Step(settings, state, received, own, RoleCause.Outranked, ref effects)
-            : HearLower(settings, state, own, nowNs, ref effects);
+            ? StepDown(settings, state, received, own, RoleCause.Outranked, ref effects)
+            : OnLowerPriority(settings, state, own, nowNs, ref effects);
     }
 
     // Becomes backup because a higher-priority router or the awaited successor is active (rule S13). No priority 0
     // advertisement is needed.
-    private static VirtualRouterState Step(
+    private static VirtualRouterState StepDown(
         VirtualRouterSettings settings, in VirtualRouterState state, in VirtualRouterEvent received, byte own,
         RoleCause cause, ref EffectBuffer effects)
     {
         var interval = ActiveIntervalOf(settings, state, received.Advert);
-        LetGo(settings, state, isKept: false, copies: 0, ref effects);
-        var backup = Idle(state) with
+        ReleaseAddresses(settings, state, isKept: false, copies: 0, ref effects);
+        var backup = ResetTimers(state) with
         {
             ActiveIntervalNs = interval,
             DownAt = received.At + VirtualRouterTimes.DownNs(settings, own, interval),
             ActivePeer = received.Address,
             ActivePriority = received.Advert.Priority,
         };
-        return Become(backup, VirtualRouterRole.Backup, cause, ref effects);
+        return SetRole(backup, VirtualRouterRole.Backup, cause, ref effects);
     }
 
     // A lower-priority router is also active (rule S14). Advertise immediately so that it steps down, and announce
     // again to correct the clients' ARP caches.
-    private static VirtualRouterState HearLower(
+    private static VirtualRouterState OnLowerPriority(
         VirtualRouterSettings settings, in VirtualRouterState state, byte own, long nowNs, ref EffectBuffer effects)
     {
-        Tell(VirtualRouterNote.LowerActive, ref effects);
-        var next = settings.AnswersLower ? Answer(settings, state, own, nowNs, ref effects) : state;
+        AddNote(VirtualRouterNote.LowerActive, ref effects);
+        var next = settings.AnswersLower ? AdvertiseNow(settings, state, own, nowNs, ref effects) : state;
         return AnnounceAgain(settings, next, nowNs, ref effects);
     }
 
-    private static VirtualRouterState Answer(
+    private static VirtualRouterState AdvertiseNow(
         VirtualRouterSettings settings, in VirtualRouterState state, byte own, long nowNs, ref EffectBuffer effects)
     {
         SendAdvert(settings, state, own, 1, ref effects);
@@ -130,10 +130,10 @@ internal static class VirtualRouterElection
     }
 
     // The active router sent priority 0, so shorten the down timer (rule S05). Repeated copies count only once.
-    private static VirtualRouterState HearResign(
+    private static VirtualRouterState OnResignation(
         VirtualRouterSettings settings, in VirtualRouterState state, in VirtualRouterEvent received, byte priority)
     {
-        if (state.IsResignHeard || state.IsWilling)
+        if (state.IsResignReceived || state.IsReadyToTakeOver)
         {
             return state;
         }
@@ -142,21 +142,21 @@ internal static class VirtualRouterElection
             ? VirtualRouterTimes.IntervalNs(settings, state.FloorNs) : state.ActiveIntervalNs;
         return state with
         {
-            IsResignHeard = true,
-            DownAt = received.At + TurnNs(settings, state, received, priority, state.ActivePriority, interval),
+            IsResignReceived = true,
+            DownAt = received.At + TakeoverDelayNs(settings, state, received, priority, state.ActivePriority, interval),
         };
     }
 
     // Returns how long this backup waits for better candidates. Members that know their rank wait one short step per
     // candidate ahead of them, not counting the active router. All others wait for the RFC's skew time.
-    private static long TurnNs(
+    private static long TakeoverDelayNs(
         VirtualRouterSettings settings, in VirtualRouterState state, in VirtualRouterEvent received, byte own,
         byte activePriority, long activeIntervalNs) =>
         state.Rank > 0 && received.IsFromMember && !settings.HasForeignPeers
             ? Math.Max(0, state.Rank - 1 - (activePriority > own ? 1 : 0)) * VirtualRouterTimes.RankStepNs
             : VirtualRouterTimes.SkewNs(settings.Version, own, activeIntervalNs);
 
-    private static VirtualRouterState BeginDelay(
+    private static VirtualRouterState StartPreemptDelay(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs) =>
         state.PreemptAt == VirtualRouterTimes.Never
             ? state with { PreemptAt = nowNs + settings.PreemptDelayNs }

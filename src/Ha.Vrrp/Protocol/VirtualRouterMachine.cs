@@ -43,21 +43,23 @@ public static class VirtualRouterMachine
             Kind.TimerExpired => Expire(settings, state, nowNs, ref effects),
             Kind.TrackerChanged => ChangeTrackers(settings, state, happened, nowNs, ref effects),
             Kind.LinkChanged => ChangeLink(settings, state, happened.IsOn, nowNs, ref effects),
-            Kind.OwnAddressChanged => Refit(
+            Kind.OwnAddressChanged => UpdateFaultState(
                 settings, state with { Own = happened.Address }, RoleCause.NoAddress, nowNs, ref effects),
-            Kind.GroupFaultChanged => Refit(
+            Kind.GroupFaultChanged => UpdateFaultState(
                 settings, state with { IsGroupFaulted = happened.IsOn }, RoleCause.SyncGroup, nowNs, ref effects),
             Kind.Granted => Grant(settings, state, happened, nowNs, ref effects),
             Kind.GrantCalledBack => EndGrant(settings, state, nowNs, ref effects),
-            Kind.Released when state.AwaitedRelease == happened.Epoch => Claim(
+            Kind.Released when state.AwaitedRelease == happened.Epoch => PromoteIfReady(
                 settings, state with { AwaitedRelease = 0 }, RoleCause.Granted, nowNs, ref effects),
             Kind.BoundChanged => happened.IsOn
-                ? Claim(settings, state with { IsBoundActive = true }, RoleCause.BoundStarted, nowNs, ref effects)
-                : Renounce(
+                ? PromoteIfReady(
+                    settings, state with { IsBoundActive = true }, RoleCause.BoundStarted, nowNs, ref effects)
+                : ResignIfIneligible(
                     settings, state with { IsBoundActive = false }, RoleCause.BoundStopped, nowNs, ref effects),
             Kind.QuorumChanged => happened.IsOn
-                ? Claim(settings, state with { HasQuorum = true }, RoleCause.QuorumGained, nowNs, ref effects)
-                : Renounce(settings, state with { HasQuorum = false }, RoleCause.QuorumLost, nowNs, ref effects),
+                ? PromoteIfReady(settings, state with { HasQuorum = true }, RoleCause.QuorumGained, nowNs, ref effects)
+                : ResignIfIneligible(
+                    settings, state with { HasQuorum = false }, RoleCause.QuorumLost, nowNs, ref effects),
             Kind.RankChanged => state with { Rank = happened.Number },
             Kind.FloorChanged => state with { FloorNs = happened.At },
             Kind.Yield => Yield(settings, state, nowNs, ref effects),
@@ -66,7 +68,7 @@ public static class VirtualRouterMachine
             Kind.GroupPromoted => MayBeActive(settings, state, nowNs) && state.Role == VirtualRouterRole.Backup
                 ? Promote(settings, state, RoleCause.SyncGroup, nowNs, ref effects) : state,
             Kind.GroupDemoted => state.Role == VirtualRouterRole.Active
-                ? FollowDown(settings, state, happened.Cause, nowNs, ref effects) : state,
+                ? StepDownWithGroup(settings, state, happened.Cause, nowNs, ref effects) : state,
             Kind.SettingsChanged => ChangeSettings(settings, state, nowNs, ref effects),
             _ => state,
         };
@@ -123,17 +125,17 @@ public static class VirtualRouterMachine
         VirtualRouterSettings settings, in VirtualRouterState state, RoleCause cause, long nowNs,
         ref EffectBuffer effects)
     {
-        var idle = Idle(state) with { StartAt = VirtualRouterTimes.Never };
+        var idle = ResetTimers(state) with { StartAt = VirtualRouterTimes.Never };
         if (state.IsUnfit || state.IsGroupFaulted)
         {
-            LetGoOfKept(settings, state, cause, ref effects);
-            return Become(idle, VirtualRouterRole.Fault, CauseOfFault(state), ref effects);
+            ReleaseKeptAddresses(settings, state, cause, ref effects);
+            return SetRole(idle, VirtualRouterRole.Fault, CauseOfFault(state), ref effects);
         }
 
         idle = idle with
         {
             ActiveIntervalNs = OwnInterval(settings, idle),
-            IsWilling = settings.IsOwner || cause == RoleCause.Resumed,
+            IsReadyToTakeOver = settings.IsOwner || cause == RoleCause.Resumed,
         };
         var downAt = settings.IsOwner ? VirtualRouterTimes.Never : nowNs + DownNs(settings, idle);
         var backup = idle with { DownAt = downAt };
@@ -142,8 +144,8 @@ public static class VirtualRouterMachine
             return Promote(settings, backup, cause, nowNs, ref effects);
         }
 
-        LetGoOfKept(settings, state, cause, ref effects);
-        return Become(backup, VirtualRouterRole.Backup, cause, ref effects);
+        ReleaseKeptAddresses(settings, state, cause, ref effects);
+        return SetRole(backup, VirtualRouterRole.Backup, cause, ref effects);
     }
 
     private static RoleCause CauseOfFault(in VirtualRouterState state) => state switch
@@ -160,16 +162,16 @@ public static class VirtualRouterMachine
     {
         if (state.Role == VirtualRouterRole.Active)
         {
-            LetGo(settings, state, stopped.IsKept, stopped.IsOn ? ResignCopies : 0, ref effects);
+            ReleaseAddresses(settings, state, stopped.IsKept, stopped.IsOn ? ResignCopies : 0, ref effects);
         }
 
-        var ended = Relinquish(Idle(state)) with
+        var ended = DropGrant(ResetTimers(state)) with
         {
             StartAt = VirtualRouterTimes.Never,
             LinkDownAt = VirtualRouterTimes.Never,
             IsYielding = false,
         };
-        return Become(ended, VirtualRouterRole.Initialize, RoleCause.Stopped, ref effects);
+        return SetRole(ended, VirtualRouterRole.Initialize, RoleCause.Stopped, ref effects);
     }
 
     private static VirtualRouterState Expire(
@@ -183,20 +185,20 @@ public static class VirtualRouterMachine
         if (state.LinkDownAt <= nowNs)
         {
             var cut = state with { LinkDownAt = VirtualRouterTimes.Never, IsLinkUp = false };
-            return Refit(settings, cut, RoleCause.LinkDown, nowNs, ref effects);
+            return UpdateFaultState(settings, cut, RoleCause.LinkDown, nowNs, ref effects);
         }
 
         if (state.LeavingAt <= nowNs)
         {
-            LetGo(settings, state, isKept: false, copies: 0, ref effects);
-            return Become(
+            ReleaseAddresses(settings, state, isKept: false, copies: 0, ref effects);
+            return SetRole(
                 Retire(settings, state, nowNs), VirtualRouterRole.Backup, RoleCause.YieldOrdered, ref effects);
         }
 
         return state.Role switch
         {
             VirtualRouterRole.Active => ExpireActive(settings, state, nowNs, ref effects),
-            VirtualRouterRole.Backup when state.DownAt <= nowNs => FindSilence(settings, state, nowNs, ref effects),
+            VirtualRouterRole.Backup when state.DownAt <= nowNs => OnDownTimer(settings, state, nowNs, ref effects),
             _ => state,
         };
     }
@@ -209,7 +211,7 @@ public static class VirtualRouterMachine
         var interval = OwnInterval(settings, state);
         if (nowNs - state.AdvertAt > 2 * interval && state.AdvertAt <= nowNs)
         {
-            return DoubtOneself(settings, state, nowNs, ref effects);
+            return StepDownAfterStall(settings, state, nowNs, ref effects);
         }
 
         var next = state;
@@ -235,28 +237,28 @@ public static class VirtualRouterMachine
 
     // The process was stalled for more than two intervals, so another router may be active. Remove the addresses, give
     // up any grant, and listen for one skew time, as after a resignation. Only a fenced router sends priority 0.
-    private static VirtualRouterState DoubtOneself(
+    private static VirtualRouterState StepDownAfterStall(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs, ref EffectBuffer effects)
     {
         var isFenced = settings.Class == VipClass.Fenced;
-        LetGo(settings, state, isKept: false, isFenced ? ResignCopies : 0, ref effects);
-        var idle = Relinquish(Idle(state)) with
+        ReleaseAddresses(settings, state, isKept: false, isFenced ? ResignCopies : 0, ref effects);
+        var idle = DropGrant(ResetTimers(state)) with
         {
             ActiveIntervalNs = OwnInterval(settings, state),
             DownAt = nowNs + Skew(settings, state),
         };
-        return Become(idle, VirtualRouterRole.Backup, RoleCause.LateWakeUp, ref effects);
+        return SetRole(idle, VirtualRouterRole.Backup, RoleCause.LateWakeUp, ref effects);
     }
 
     // The down timer expired: become active (rule S08), unless the class does not allow it yet or the sync group must
     // decide.
-    private static VirtualRouterState FindSilence(
+    private static VirtualRouterState OnDownTimer(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs, ref EffectBuffer effects)
     {
-        var willing = state with { DownAt = VirtualRouterTimes.Never, IsWilling = true, IsYielding = false };
+        var willing = state with { DownAt = VirtualRouterTimes.Never, IsReadyToTakeOver = true, IsYielding = false };
         if (!MayTakeOver(settings, willing, nowNs))
         {
-            Tell(VirtualRouterNote.SilentWithoutLeave, ref effects);
+            AddNote(VirtualRouterNote.SilentWithoutLeave, ref effects);
             return willing;
         }
 
@@ -265,15 +267,15 @@ public static class VirtualRouterMachine
     }
 
     private static RoleCause CauseOfSilence(in VirtualRouterState state) =>
-        state.IsResignHeard ? RoleCause.Resign : state.IsLowerHeard ? RoleCause.Preempt : RoleCause.Silence;
+        state.IsResignReceived ? RoleCause.Resign : state.IsPreempting ? RoleCause.Preempt : RoleCause.Silence;
 
     /// <summary>Returns true if the router may be active and has no active peer to wait for. A fenced router needs only
     /// its grant.</summary>
     internal static bool MayTakeOver(VirtualRouterSettings settings, in VirtualRouterState state, long nowNs) =>
-        MayBeActive(settings, state, nowNs) && (state.IsWilling || settings.Class == VipClass.Fenced);
+        MayBeActive(settings, state, nowNs) && (state.IsReadyToTakeOver || settings.Class == VipClass.Fenced);
 
     // A precondition has become true. A backup that was waiting only for it becomes active immediately.
-    private static VirtualRouterState Claim(
+    private static VirtualRouterState PromoteIfReady(
         VirtualRouterSettings settings, in VirtualRouterState state, RoleCause cause, long nowNs,
         ref EffectBuffer effects) =>
         state.Role == VirtualRouterRole.Backup && settings.SyncGroup.Length == 0
@@ -282,11 +284,11 @@ public static class VirtualRouterMachine
             : state;
 
     // A precondition may have become false. An active router that is no longer eligible resigns.
-    private static VirtualRouterState Renounce(
+    private static VirtualRouterState ResignIfIneligible(
         VirtualRouterSettings settings, in VirtualRouterState state, RoleCause cause, long nowNs,
         ref EffectBuffer effects) =>
         state.Role == VirtualRouterRole.Active && !MayBeActive(settings, state, nowNs)
-            ? GiveUp(settings, state, cause, nowNs, ref effects)
+            ? Resign(settings, state, cause, nowNs, ref effects)
             : state;
 
     private static VirtualRouterState Grant(
@@ -295,7 +297,7 @@ public static class VirtualRouterMachine
     {
         if (granted.Epoch < state.Epoch || granted.Epoch <= state.ReleasedEpoch)
         {
-            Tell(VirtualRouterNote.OldGrant, ref effects);
+            AddNote(VirtualRouterNote.OldGrant, ref effects);
             return state;
         }
 
@@ -307,20 +309,20 @@ public static class VirtualRouterMachine
             GrantEndsAt = granted.At,
             AwaitedRelease = isRenewed && state.AwaitedRelease == 0 ? 0 : granted.Awaited,
         };
-        return Claim(settings, holder, RoleCause.Granted, nowNs, ref effects);
+        return PromoteIfReady(settings, holder, RoleCause.Granted, nowNs, ref effects);
     }
 
     private static VirtualRouterState EndGrant(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs, ref EffectBuffer effects)
     {
         return state.Role == VirtualRouterRole.Active && settings.Class == VipClass.Fenced
-            ? GiveUp(settings, state, RoleCause.GrantEnded, nowNs, ref effects)
-            : Relinquish(state);
+            ? Resign(settings, state, RoleCause.GrantEnded, nowNs, ref effects)
+            : DropGrant(state);
     }
 
     // Drops the grant permanently. The same grant is never accepted again, because another node may have become active
     // after the release.
-    private static VirtualRouterState Relinquish(in VirtualRouterState state) => state with
+    private static VirtualRouterState DropGrant(in VirtualRouterState state) => state with
     {
         HasGrant = false,
         GrantEndsAt = VirtualRouterTimes.Never,
@@ -334,42 +336,42 @@ public static class VirtualRouterMachine
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs, ref EffectBuffer effects) =>
         state switch
         {
-            { Role: not VirtualRouterRole.Active } => Relinquish(state),
+            { Role: not VirtualRouterRole.Active } => DropGrant(state),
             { IsLeaving: true } => state,
             _ when settings is { Class: VipClass.Free, SyncGroup.Length: 0, IsOwner: false } =>
-                Leave(settings, state, nowNs, ref effects),
-            _ => GiveUp(settings, state with { IsYielding = true }, RoleCause.YieldOrdered, nowNs, ref effects),
+                BeginHandover(settings, state, nowNs, ref effects),
+            _ => Resign(settings, state with { IsYielding = true }, RoleCause.YieldOrdered, nowNs, ref effects),
         };
 
     private static VirtualRouterState TakeOver(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs, ref EffectBuffer effects) =>
-        state.IsLeaving ? Stay(settings, state, nowNs, ref effects)
+        state.IsLeaving ? CancelHandover(settings, state, nowNs, ref effects)
         : MayBeActive(settings, state, nowNs) && state.Role == VirtualRouterRole.Backup
             ? Promote(settings, state, RoleCause.TakeoverOrdered, nowNs, ref effects) : state;
 
-    private static VirtualRouterState GiveUp(
+    private static VirtualRouterState Resign(
         VirtualRouterSettings settings, in VirtualRouterState state, RoleCause cause, long nowNs,
         ref EffectBuffer effects)
     {
-        LetGo(settings, state, isKept: false, ResignCopies, ref effects);
-        return Become(Retire(settings, state, nowNs), VirtualRouterRole.Backup, cause, ref effects);
+        ReleaseAddresses(settings, state, isKept: false, ResignCopies, ref effects);
+        return SetRole(Retire(settings, state, nowNs), VirtualRouterRole.Backup, cause, ref effects);
     }
 
     private static VirtualRouterState Retire(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs)
     {
-        var idle = Relinquish(Idle(state)) with { ActiveIntervalNs = OwnInterval(settings, state) };
+        var idle = DropGrant(ResetTimers(state)) with { ActiveIntervalNs = OwnInterval(settings, state) };
         return idle with { DownAt = nowNs + DownNs(settings, idle) };
     }
 
     // Another router in the sync group stepped down. After a stall, step down without the usual resignation, because a
     // peer may already be active.
-    private static VirtualRouterState FollowDown(
+    private static VirtualRouterState StepDownWithGroup(
         VirtualRouterSettings settings, in VirtualRouterState state, RoleCause cause, long nowNs,
         ref EffectBuffer effects) =>
         cause == RoleCause.LateWakeUp
-            ? DoubtOneself(settings, state, nowNs, ref effects)
-            : GiveUp(settings, state, RoleCause.SyncGroup, nowNs, ref effects);
+            ? StepDownAfterStall(settings, state, nowNs, ref effects)
+            : Resign(settings, state, RoleCause.SyncGroup, nowNs, ref effects);
 
     private static VirtualRouterState ChangeTrackers(
         VirtualRouterSettings settings, in VirtualRouterState state, in VirtualRouterEvent changed, long nowNs,
@@ -380,10 +382,10 @@ public static class VirtualRouterMachine
         next = ShiftSkew(settings, state, next);
         if (PriorityOf(settings, next) != before)
         {
-            Tell(VirtualRouterNote.PriorityChanged, ref effects);
+            AddNote(VirtualRouterNote.PriorityChanged, ref effects);
         }
 
-        return Refit(settings, next, RoleCause.TrackerFailed, nowNs, ref effects);
+        return UpdateFaultState(settings, next, RoleCause.TrackerFailed, nowNs, ref effects);
     }
 
     private static VirtualRouterState ChangeSettings(
@@ -394,7 +396,7 @@ public static class VirtualRouterMachine
         var next = state.Role == VirtualRouterRole.Active && !state.IsLeaving
             ? state with { AdvertAt = Math.Min(state.AdvertAt, nowNs + OwnInterval(settings, state)) }
             : state;
-        return Renounce(settings, next, RoleCause.GrantEnded, nowNs, ref effects);
+        return ResignIfIneligible(settings, next, RoleCause.GrantEnded, nowNs, ref effects);
     }
 
     // A new priority changes the skew time. Shift the down timer by the difference, so that the time already waited
@@ -413,17 +415,17 @@ public static class VirtualRouterMachine
             var carried = state with { IsLinkUp = true, LinkDownAt = VirtualRouterTimes.Never };
             return state.Role == VirtualRouterRole.Active
                 ? AnnounceAgain(settings, carried, nowNs, ref effects)
-                : Refit(settings, carried, RoleCause.Recovered, nowNs, ref effects);
+                : UpdateFaultState(settings, carried, RoleCause.Recovered, nowNs, ref effects);
         }
 
         return settings.LinkDownDelayNs > 0 && state.IsLinkUp
             ? state with { LinkDownAt = Math.Min(state.LinkDownAt, nowNs + settings.LinkDownDelayNs) }
-            : Refit(settings, state with { IsLinkUp = false }, RoleCause.LinkDown, nowNs, ref effects);
+            : UpdateFaultState(settings, state with { IsLinkUp = false }, RoleCause.LinkDown, nowNs, ref effects);
     }
 
     // Enters or leaves the Fault role (rule S19). An active router sends priority 0 only if it still has a link and a
     // source address.
-    private static VirtualRouterState Refit(
+    private static VirtualRouterState UpdateFaultState(
         VirtualRouterSettings settings, in VirtualRouterState state, RoleCause cause, long nowNs,
         ref EffectBuffer effects)
     {
@@ -434,10 +436,10 @@ public static class VirtualRouterMachine
                 return Begin(settings, state, RoleCause.Recovered, nowNs, ref effects);
             case VirtualRouterRole.Active when isUnfit:
                 var copies = state.IsLinkUp && !state.Own.IsNone ? ResignCopies : 0;
-                LetGo(settings, state, isKept: false, copies, ref effects);
-                return Become(Relinquish(Idle(state)), VirtualRouterRole.Fault, cause, ref effects);
+                ReleaseAddresses(settings, state, isKept: false, copies, ref effects);
+                return SetRole(DropGrant(ResetTimers(state)), VirtualRouterRole.Fault, cause, ref effects);
             case VirtualRouterRole.Backup when isUnfit:
-                return Become(Idle(state), VirtualRouterRole.Fault, cause, ref effects);
+                return SetRole(ResetTimers(state), VirtualRouterRole.Fault, cause, ref effects);
             default:
                 return state;
         }
@@ -449,7 +451,7 @@ public static class VirtualRouterMachine
     {
         var learnt = !received.Advert.IsIpv6 && received.Advert.Version == 3
             && received.Advert.Checksum is VrrpChecksumForms.PseudoHeader or VrrpChecksumForms.MessageOnly
-                ? state with { HeardChecksum = received.Advert.Checksum }
+                ? state with { PeerChecksum = received.Advert.Checksum }
                 : state;
         return state.Role switch
         {
@@ -467,7 +469,7 @@ public static class VirtualRouterMachine
         VirtualRouterSettings settings, in VirtualRouterState state, RoleCause cause, long nowNs,
         ref EffectBuffer effects)
     {
-        var active = Idle(state) with
+        var active = ResetTimers(state) with
         {
             ActiveIntervalNs = OwnInterval(settings, state),
             AdvertAt = nowNs + OwnInterval(settings, state),
@@ -483,13 +485,13 @@ public static class VirtualRouterMachine
         }
 
         SendAdvert(
-            settings, active, PriorityOf(settings, active), 1, ref effects, awaitsHand: isHandover);
+            settings, active, PriorityOf(settings, active), 1, ref effects, waitsForAddresses: isHandover);
         if (!isHandover)
         {
             effects.Add(new VirtualRouterEffect { Kind = VirtualRouterEffectKind.InstallAddresses });
         }
 
         effects.Add(new VirtualRouterEffect { Kind = VirtualRouterEffectKind.Announce });
-        return Become(active, VirtualRouterRole.Active, cause, ref effects);
+        return SetRole(active, VirtualRouterRole.Active, cause, ref effects);
     }
 }

@@ -181,22 +181,22 @@ public readonly record struct VirtualRouterState
 
     /// <summary>True if there is no active router to wait for, so this one becomes active as soon as its class
     /// allows.</summary>
-    public bool IsWilling { get; init; }
+    public bool IsReadyToTakeOver { get; init; }
 
     /// <summary>True if the active router has sent priority 0.</summary>
-    public bool IsResignHeard { get; init; }
+    public bool IsResignReceived { get; init; }
 
     /// <summary>True while a lower-priority router's advertisements are being ignored in order to preempt it.</summary>
-    public bool IsLowerHeard { get; init; }
+    public bool IsPreempting { get; init; }
 
     /// <summary>True if the router was ordered to give up the addresses and must not preempt its successor.</summary>
     public bool IsYielding { get; init; }
 
     /// <summary>The checksum form of the last VRRPv3 IPv4 advertisement received; None until one arrives.</summary>
-    public VrrpChecksumForms HeardChecksum { get; init; }
+    public VrrpChecksumForms PeerChecksum { get; init; }
 
     /// <summary>The number of advertisements sent while no peer's checksum form was known.</summary>
-    public int UnheardAdverts { get; init; }
+    public int AdvertsWithoutPeer { get; init; }
 
     /// <summary>The number of announcements sent in the current sequence.</summary>
     public int Announced { get; init; }

@@ -68,8 +68,8 @@ public static class VrrpTrailer
     /// <summary>The value of the trailer's type field.</summary>
     public const byte Type = 1;
 
-    private const int SumBytes = 16;
-    private const int SumAt = Bytes - SumBytes;
+    private const int HmacBytes = 16;
+    private const int HmacOffset = Bytes - HmacBytes;
     private const int BoundBytes = 20;
 
     /// <summary>Returns a sender's next sequence number: the current time, or the last number plus one if the clock has
@@ -104,9 +104,9 @@ public static class VrrpTrailer
         trailer[0] = Type;
         trailer[1] = key.Id;
         BinaryPrimitives.WriteUInt64BigEndian(trailer[4..], sequence);
-        Span<byte> sum = stackalloc byte[SumBytes];
-        Sum(packet[..messageBytes], trailer, source, key, sum);
-        sum.CopyTo(trailer[SumAt..]);
+        Span<byte> sum = stackalloc byte[HmacBytes];
+        ComputeHmac(packet[..messageBytes], trailer, source, key, sum);
+        sum.CopyTo(trailer[HmacOffset..]);
         return messageBytes + Bytes;
     }
 
@@ -148,9 +148,9 @@ public static class VrrpTrailer
             return VrrpTrailerError.UnknownKey;
         }
 
-        Span<byte> sum = stackalloc byte[SumBytes];
-        Sum(packet[..advert.MessageBytes], trailer, source, key, sum);
-        if (!CryptographicOperations.FixedTimeEquals(sum, trailer[SumAt..]))
+        Span<byte> sum = stackalloc byte[HmacBytes];
+        ComputeHmac(packet[..advert.MessageBytes], trailer, source, key, sum);
+        if (!CryptographicOperations.FixedTimeEquals(sum, trailer[HmacOffset..]))
         {
             return VrrpTrailerError.Wrong;
         }
@@ -177,7 +177,7 @@ public static class VrrpTrailer
         return null;
     }
 
-    private static void Sum(
+    private static void ComputeHmac(
         ReadOnlySpan<byte> message, ReadOnlySpan<byte> trailer, VrrpAddress source, VrrpTrailerKey key, Span<byte> sum)
     {
         Span<byte> text = stackalloc byte[BoundBytes + VrrpCodec.MaxMessageBytes + Bytes];
@@ -188,9 +188,9 @@ public static class VrrpTrailer
         text[2] = message[1];
         source.Write(text[4..]);
         message.CopyTo(text[BoundBytes..]);
-        trailer[..SumAt].CopyTo(text[(BoundBytes + message.Length)..]);
+        trailer[..HmacOffset].CopyTo(text[(BoundBytes + message.Length)..]);
         Span<byte> whole = stackalloc byte[HMACSHA256.HashSizeInBytes];
         _ = HMACSHA256.HashData(key.Secret, text, whole);
-        whole[..SumBytes].CopyTo(sum);
+        whole[..HmacBytes].CopyTo(sum);
     }
 }

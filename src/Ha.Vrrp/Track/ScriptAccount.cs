@@ -11,10 +11,10 @@ namespace Ha.Vrrp.Track;
 internal static unsafe class ScriptAccount
 {
     /// <summary>The default user, if it exists.</summary>
-    public const string Usual = "keepalived_script";
+    public const string DefaultUser = "keepalived_script";
 
     private const string SetPrivileges = "/usr/bin/setpriv";
-    private static readonly Lazy<string> s_default = new(() => Find(Usual) is null ? "root" : Usual);
+    private static readonly Lazy<string> s_default = new(() => Find(DefaultUser) is null ? "root" : DefaultUser);
     private static readonly Lock s_gate = new();
     private static readonly ConcurrentDictionary<string, (uint User, uint Group)> s_known = new(StringComparer.Ordinal);
 
@@ -41,7 +41,7 @@ internal static unsafe class ScriptAccount
 
         if (account.User == 0)
         {
-            return RootOnly.Problem(command) is { } problem
+            return ScriptSecurity.Problem(command) is { } problem
                 ? $"it does not run as root, since {problem}; make that root's alone, or name an account"
                 : "";
         }

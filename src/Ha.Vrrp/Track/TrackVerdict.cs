@@ -20,7 +20,7 @@ public static class TrackVerdict
     /// <param name="state">The previous state; null before the first result, which takes effect immediately.</param>
     /// <param name="isGood">True if the check passed.</param>
     /// <param name="value">For a file check, the number in the file.</param>
-    public static TrackState Take(VrrpCheck check, TrackState? state, bool isGood, int value)
+    public static TrackState Update(VrrpCheck check, TrackState? state, bool isGood, int value)
     {
         if (state is not { } before)
         {

@@ -13,12 +13,12 @@ namespace Ha.Vrrp.Track;
 public sealed class TrackWatch : IAsyncDisposable
 {
     private const uint LinkGroup = 1;
-    private const int MostBytesOfNumber = 1024;
+    private const int MaxFileBytes = 1024;
     private static readonly TimeSpan s_linkWait = TimeSpan.FromMilliseconds(500);
 
     private readonly VrrpPlan _plan;
     private readonly TrackState?[] _states;
-    private readonly Action<int, int, int> _tell;
+    private readonly Action<int, int, int> _report;
     private readonly Action<string> _log;
     private readonly CancellationTokenSource _end = new();
     private readonly Lock _gate = new();
@@ -27,11 +27,11 @@ public sealed class TrackWatch : IAsyncDisposable
 
     /// <summary>Prepares the checks without running them.</summary>
     /// <param name="plan">The routers and their checks.</param>
-    /// <param name="tell">Called with a router's index, its fault count and its priority adjustment.</param>
+    /// <param name="report">Called with a router's index, its fault count and its priority adjustment.</param>
     /// <param name="log">Writes a log message.</param>
-    public TrackWatch(VrrpPlan plan, Action<int, int, int> tell, Action<string> log)
+    public TrackWatch(VrrpPlan plan, Action<int, int, int> report, Action<string> log)
     {
-        (_plan, _tell, _log) = (plan, tell, log);
+        (_plan, _report, _log) = (plan, report, log);
         _states = new TrackState?[plan.Checks.Count];
     }
 
@@ -49,12 +49,12 @@ public sealed class TrackWatch : IAsyncDisposable
 
     /// <summary>Runs every check once and reports the results, so that a failing member never becomes active at
     /// startup.</summary>
-    public async Task First()
+    public async Task RunInitialChecks()
     {
-        await Task.WhenAll(Enumerable.Range(0, _plan.Checks.Count).Select(Look));
+        await Task.WhenAll(Enumerable.Range(0, _plan.Checks.Count).Select(RunCheck));
         for (var router = 0; router < _plan.Routers.Count; router++)
         {
-            TellOf(router);
+            Report(router);
         }
     }
 
@@ -91,7 +91,7 @@ public sealed class TrackWatch : IAsyncDisposable
         {
             while (await timer.WaitForNextTickAsync(_end.Token))
             {
-                await Look(index);
+                await RunCheck(index);
             }
         }
         catch (OperationCanceledException)
@@ -117,33 +117,33 @@ public sealed class TrackWatch : IAsyncDisposable
             {
                 if (_plan.Checks[index].Interface is { Length: > 0 } name)
                 {
-                    Take(index, LinkDevice.IsRunning(name), 0);
+                    RecordResult(index, LinkDevice.IsRunning(name), 0);
                 }
             }
         }
     }
 
-    private async Task Look(int index)
+    private async Task RunCheck(int index)
     {
         var check = _plan.Checks[index];
         if (check.Interface.Length > 0)
         {
-            Take(index, LinkDevice.IsRunning(check.Interface), 0);
+            RecordResult(index, LinkDevice.IsRunning(check.Interface), 0);
         }
         else if (check.Process.Length > 0)
         {
-            Take(index, IsRunning(check.Process), 0);
+            RecordResult(index, IsRunning(check.Process), 0);
         }
         else if (check.File.Length > 0)
         {
             var value = NumberOf(check.File);
-            Take(index, value == 0, value ?? 1);
+            RecordResult(index, value == 0, value ?? 1);
         }
         else
         {
             if (ScriptAccount.Prepare(check.User, check.Command, out var command) is { Length: > 0 } refusal)
             {
-                Take(index, false, 0, refusal);
+                RecordResult(index, false, 0, refusal);
                 return;
             }
 
@@ -151,25 +151,25 @@ public sealed class TrackWatch : IAsyncDisposable
                 command[0], command, NotifyEnvironment.Plain, "", check.Timeout, _end.Token, 1024);
             if (!_end.IsCancellationRequested)
             {
-                Take(index, end.ExitCode == 0 && !end.TimedOut, 0, ReasonOf(check, end));
+                RecordResult(index, end.ExitCode == 0 && !end.TimedOut, 0, ReasonOf(check, end));
             }
         }
     }
 
-    private static string ReasonOf(VrrpCheck check, ChildEnd end) =>
+    private static string ReasonOf(VrrpCheck check, ChildResult end) =>
         end.SpawnError != 0 ? $"{check.Command[0]} cannot be started: error {end.SpawnError}"
         : end.TimedOut ? $"it took more than {check.Timeout.TotalMilliseconds:F0} ms"
         : end.Signal != 0 ? $"it ended by signal {end.Signal}"
         : end.ExitCode != 0 ? $"it ended with {end.ExitCode}" : "";
 
-    private void Take(int index, bool isGood, int value, string reason = "")
+    private void RecordResult(int index, bool isGood, int value, string reason = "")
     {
         TrackState? before;
         TrackState after;
         lock (_gate)
         {
             before = _states[index];
-            after = TrackVerdict.Take(_plan.Checks[index], before, isGood, value);
+            after = TrackVerdict.Update(_plan.Checks[index], before, isGood, value);
             _states[index] = after;
         }
 
@@ -187,12 +187,12 @@ public sealed class TrackWatch : IAsyncDisposable
         {
             if (_plan.Routers[router].Checks.Contains(index))
             {
-                TellOf(router);
+                Report(router);
             }
         }
     }
 
-    private void TellOf(int router)
+    private void Report(int router)
     {
         List<(VrrpCheck, TrackState)> known = [];
         lock (_gate)
@@ -207,7 +207,7 @@ public sealed class TrackWatch : IAsyncDisposable
         }
 
         var (faults, weight) = TrackVerdict.Sum(known);
-        _tell(router, faults, weight);
+        _report(router, faults, weight);
     }
 
     private bool IsRunning(string name)
@@ -250,7 +250,7 @@ public sealed class TrackWatch : IAsyncDisposable
 
     // The file may contain anything or be replaced by a FIFO, so the read is limited in size and never blocks.
     private static int? NumberOf(string file) =>
-        RegularFile.Read(file, MostBytesOfNumber, out var read).Length == 0
+        RegularFile.Read(file, MaxFileBytes, out var read).Length == 0
         && int.TryParse(
             Encoding.UTF8.GetString(read!.Bytes).Trim(), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture,
                 out var number)

@@ -94,7 +94,7 @@ internal static class MutationCommand
             var diagnostics = new DiagnosticList();
             var cib = CibXmlReader.Read(new MemoryStream(text), "cib.xml", diagnostics);
             var general = new DiagnosticList();
-            var other = CibXmlReader.ReadAsAny(new MemoryStream(text), "cib.xml", general);
+            var other = CibXmlReader.ReadWithGeneralParser(new MemoryStream(text), "cib.xml", general);
             if (!Equals(cib, other) || !Said(diagnostics).SequenceEqual(Said(general)))
             {
                 return "the two readers differ";

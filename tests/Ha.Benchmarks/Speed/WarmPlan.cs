@@ -44,7 +44,7 @@ internal sealed record WarmPlan(double Read, double Plan, double Graph, int Acti
         for (var number = 0; number < runs; number++)
         {
             PolicyRun? run = null;
-            Lap("view", () => run = Scheduler.View(cib, Now));
+            Lap("view", () => run = Scheduler.Unpack(cib, Now));
             foreach (var (name, work) in Scheduler.Stages)
             {
                 Lap(name, () => work(run!));

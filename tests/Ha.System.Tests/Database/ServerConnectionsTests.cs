@@ -18,9 +18,9 @@ public sealed class ServerConnectionsTests
         await cut.ConnectAsync(peer);
         await kept.ConnectAsync((IPEndPoint)other.LocalEndpoint);
 
-        Assert.Equal(0, ServerConnections.Cut(0, peer));
-        Assert.Equal(0, ServerConnections.Cut(Environment.ProcessId, new(IPAddress.Parse("127.0.0.2"), peer.Port)));
-        Assert.Equal(1, ServerConnections.Cut(Environment.ProcessId, peer));
+        Assert.Equal(0, ServerConnections.Abort(0, peer));
+        Assert.Equal(0, ServerConnections.Abort(Environment.ProcessId, new(IPAddress.Parse("127.0.0.2"), peer.Port)));
+        Assert.Equal(1, ServerConnections.Abort(Environment.ProcessId, peer));
         Assert.Throws<SocketException>(() => cut.Client.Send([1]));
         Assert.Equal(1, kept.Client.Send([1]));
     }

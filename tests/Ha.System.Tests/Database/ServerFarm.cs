@@ -60,7 +60,7 @@ internal sealed class ServerFarm : IDisposable
         {
             var found = new SortedDictionary<int, string>();
             var more = Environment.GetEnvironmentVariable("HA_TEST_POSTGRES") ?? "/usr/lib/postgresql";
-            for (var major = ServerVersions.Oldest; major <= ServerVersions.Newest; major++)
+            for (var major = PostgresVersions.Oldest; major <= PostgresVersions.Newest; major++)
             {
                 string[] folders = [$"/usr/lib/postgresql/{major}/bin", $"{more}/{major}/bin", $"{more}/{major}/native/bin"];
                 if (Array.Find(folders, folder => File.Exists($"{folder}/initdb")) is { } programs)

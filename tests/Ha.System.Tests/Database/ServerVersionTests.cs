@@ -16,7 +16,7 @@ public sealed class ServerVersionTests
     {
         using var farm = await ServerFarm.MakeOf(major, ["n1", "n2"]);
         var statistics = Path.Combine(farm.Folder, "run-n1", "statistics");
-        if (ServerVersions.HasStatsFolder(major))
+        if (PostgresVersions.NeedsStatsDirectory(major))
         {
             farm.Set("n1", $"stats_temp_directory = '{statistics}'");
         }
@@ -29,7 +29,7 @@ public sealed class ServerVersionTests
         await farm.Ask("n1", "create table t (i int); insert into t values (1); select 1");
 
         // The folder that Debian's 13 and 14 keep in /run is there, or nothing would be vacuumed.
-        Assert.Equal(ServerVersions.HasStatsFolder(major), Directory.Exists(statistics));
+        Assert.Equal(PostgresVersions.NeedsStatsDirectory(major), Directory.Exists(statistics));
 
         await farm.Done("n1", "demote");
         await farm.Done("n2", "promote");
@@ -61,7 +61,7 @@ public sealed class ServerVersionTests
             new("socket_folder", $"{folder}/run"),
         ]));
         var account = ServerAccount.Find("postgres").Account!;
-        var programs = new ServerPrograms(settings!, account, new DataFolder(settings!, account), "n1");
+        var programs = new PostgresPrograms(settings!, account, new PostgresDataDirectory(settings!, account), "n1");
         Assert.Equal("", await programs.Start(default));
         Assert.Equal(hasStatistics, Directory.Exists($"{folder}/run/stats"));
 
@@ -79,5 +79,5 @@ public sealed class ServerVersionTests
     [InlineData(18, "")]
     [InlineData(19, "it is of PostgreSQL 19; ha:postgresql knows 13 to 18")]
     public void Other_versions_are_refused_by_name(int major, string refusal) =>
-        Assert.Equal(refusal, ServerVersions.Refusal(major));
+        Assert.Equal(refusal, PostgresVersions.CheckVersion(major));
 }

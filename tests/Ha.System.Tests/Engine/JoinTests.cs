@@ -5,7 +5,7 @@ namespace Ha.Tests.Engine;
 public sealed class JoinTests : IDisposable
 {
     private readonly LinkedNodes _nodes = new(2);
-    private readonly byte[] _invited = ClusterKey.Draw();
+    private readonly byte[] _invited = ClusterKey.Generate();
 
     public void Dispose() => _nodes.Dispose();
 
@@ -13,8 +13,8 @@ public sealed class JoinTests : IDisposable
     public async Task A_token_is_good_once_and_brings_nodes_and_key()
     {
         Start();
-        JoinGift? gift = null;
-        string Keep(JoinGift given)
+        JoinData? gift = null;
+        string Keep(JoinData given)
         {
             gift = given;
             return "";
@@ -22,13 +22,13 @@ public sealed class JoinTests : IDisposable
 
         var token = JoinToken.Read($" {TokenOf(_nodes.Secret)}\n")!;
         Assert.Equal("n2", token.Node);
-        Assert.Equal("", await JoinCall.Ask(token, Keep, CancellationToken.None));
+        Assert.Equal("", await JoinProtocol.Join(token, Keep, CancellationToken.None));
         Assert.Equal(_nodes.Files[1].List, gift!.Nodes);
         Assert.Equal(ClusterKey.Write(_nodes.Secret), gift.Key);
 
         _nodes.Wait(() => _nodes.Files[1].Invited.Count == 0, "the invitation is over");
         gift = null;
-        Assert.Contains("good once", await JoinCall.Ask(token, Keep, CancellationToken.None), StringComparison.Ordinal);
+        Assert.Contains("good once", await JoinProtocol.Join(token, Keep, CancellationToken.None), StringComparison.Ordinal);
         Assert.Null(gift);
     }
 
@@ -37,15 +37,15 @@ public sealed class JoinTests : IDisposable
     {
         Start();
         var token = TokenOf(_nodes.Secret);
-        Assert.Equal("the disk is full", await JoinCall.Ask(token, _ => "the disk is full", CancellationToken.None));
-        Assert.Equal("", await JoinCall.Ask(token, _ => "", CancellationToken.None));
+        Assert.Equal("the disk is full", await JoinProtocol.Join(token, _ => "the disk is full", CancellationToken.None));
+        Assert.Equal("", await JoinProtocol.Join(token, _ => "", CancellationToken.None));
     }
 
     [Fact]
     public async Task Nobody_takes_a_key_from_somebody_else_than_the_token_means()
     {
         Start();
-        var answer = await JoinCall.Ask(TokenOf(ClusterKey.Draw()), _ => "", CancellationToken.None);
+        var answer = await JoinProtocol.Join(TokenOf(ClusterKey.Generate()), _ => "", CancellationToken.None);
         Assert.Contains("another cluster", answer, StringComparison.Ordinal);
     }
 

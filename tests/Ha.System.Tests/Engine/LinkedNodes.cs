@@ -27,7 +27,7 @@ internal sealed class LinkedNodes : IDisposable
         _list = new NodeList { Port = Port, LostAfter = TimeSpan.FromSeconds(4), LastId = (uint)count, Nodes = _nodes };
     }
 
-    public byte[] Secret { get; } = ClusterKey.Draw();
+    public byte[] Secret { get; } = ClusterKey.Generate();
 
     public int Port { get; }
 
@@ -42,7 +42,7 @@ internal sealed class LinkedNodes : IDisposable
         Files[node] = new MemoryFiles(Files.GetValueOrDefault(node)?.List ?? _list, secret ?? Secret);
         var link = new EmbeddedLink($"n{node}", Files[node])
         {
-            OnTrouble = text => Change(() => Troubles.Add(text)),
+            OnWarning = text => Change(() => Troubles.Add(text)),
         };
         _links[node] = link;
         Change(() => _told[node] = []);
@@ -140,7 +140,7 @@ internal sealed class MemoryFiles(NodeList list, byte[] secret) : IEngineFiles
         }
     }
 
-    public JoinGift? Gift() => new(List, ClusterKey.Write(secret));
+    public JoinData? ReadJoinData() => new(List, ClusterKey.Write(secret));
 
     public void Accepted(byte[] publicKey)
     {

@@ -27,7 +27,7 @@ public sealed class HistoryServerTests : IDisposable
         Happen(1, 2, 3);
         using (var first = Keep(server, "n1"))
         {
-            first.Happened();
+            first.NotifyNewItems();
             await Until(first, "1 2 3", isKept: true);
         }
 
@@ -35,7 +35,7 @@ public sealed class HistoryServerTests : IDisposable
         using (var other = Keep(server, "n2"))
         {
             _events.RemoveAt(0);
-            other.Happened();
+            other.NotifyNewItems();
             await Until(other, "2 3", isKept: true);
         }
 
@@ -44,7 +44,7 @@ public sealed class HistoryServerTests : IDisposable
         Happen(4);
         using (var away = Keep(server, "n1"))
         {
-            away.Happened();
+            away.NotifyNewItems();
             Eventually.True(() => Told() == 1);
             Assert.StartsWith("the history cannot be written: ", _news[0], StringComparison.Ordinal);
             Assert.DoesNotContain("hunter2", string.Join(' ', _news), StringComparison.Ordinal);
@@ -65,7 +65,7 @@ public sealed class HistoryServerTests : IDisposable
         Happen(1);
         _newest = 1;
         using var anew = Keep(server, "n1");
-        anew.Happened();
+        anew.NotifyNewItems();
         await Until(anew, "1", isKept: true);
         Assert.Contains(_news, text => text.Contains("kept as n1/events.old-1", StringComparison.Ordinal));
     }
@@ -89,12 +89,12 @@ public sealed class HistoryServerTests : IDisposable
         }
     }
 
-    private HistoryKeeper Keep(TestServer server, string owner) => new(
+    private HistoryStore Keep(TestServer server, string owner) => new(
         new HistorySettings(Path.Combine(_folder, owner, "history.db"))
         {
             Server = new HistoryServer(server.Address, owner),
             Password = () => ("", "hunter2"),
-            KeepInterval = TimeSpan.Zero,
+            FlushInterval = TimeSpan.Zero,
             WriteDelay = TimeSpan.Zero,
             RetryInterval = TimeSpan.FromMilliseconds(100),
         },
@@ -117,7 +117,7 @@ public sealed class HistoryServerTests : IDisposable
     }
 
     // Asks until the answer is the expected one, and nothing waits beside the database.
-    private Task Until(HistoryKeeper keeper, string expected, bool isKept) => Eventually.EqualAsync(
+    private Task Until(HistoryStore keeper, string expected, bool isKept) => Eventually.EqualAsync(
         expected,
         async () =>
         {

@@ -56,7 +56,7 @@ public sealed class RegularFileTests : IDisposable
     {
         PipeAt(Path.Combine(_folder, "more.conf"));
         var document = HoconDocument.ParseAll(
-            [("a.conf", "include required(\"more.conf\")"u8.ToArray())], new FolderHoconFiles(_folder));
+            [("a.conf", "include required(\"more.conf\")"u8.ToArray())], new DirectoryHoconFiles(_folder));
         Assert.Contains("is no file", Assert.Single(document.Diagnostics).Message, StringComparison.Ordinal);
     }
 }

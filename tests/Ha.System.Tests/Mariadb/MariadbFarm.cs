@@ -143,14 +143,14 @@ internal sealed class MariadbFarm : IDisposable
     public async Task<string> Rule(string node, string text)
     {
         using var session = await Session(node);
-        return await session.Text(text, TimeSpan.FromSeconds(10), default);
+        return await session.QueryText(text, TimeSpan.FromSeconds(10), default);
     }
 
     /// <summary>Takes a lock until this ends; by default one that keeps a replica from applying.</summary>
     public async Task<IDisposable> Hold(string node, string by = "flush tables with read lock")
     {
         var session = await Session(node);
-        await session.Do(by, TimeSpan.FromSeconds(10), default);
+        await session.Execute(by, TimeSpan.FromSeconds(10), default);
         return session;
     }
 

@@ -14,7 +14,7 @@ public sealed class AccessRoleTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _node = await TestNode.Start(new Doorkeeper(new Ana(), ownUserId: -1));
+        _node = await TestNode.Start(new SocketAuthorizer(new Ana(), ownUserId: -1));
         File.SetUnixFileMode(_node.Socket, (UnixFileMode)Convert.ToInt32("666", 8));
         var a = (Primitive)_node.View.Cib.Configuration.Resources.First(one => one.Id == "a");
         var with = a with { Parameters = [AttributeSet.Of("p", [new NameValue("passwd", "hunter2"), new NameValue("x", "seen")])] };

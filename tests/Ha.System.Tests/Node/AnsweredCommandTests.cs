@@ -25,7 +25,7 @@ public sealed class AnsweredCommandTests
     [InlineData("check /etc/shadow", false)]
     [InlineData("[env:A=B] status", false)]
     public void The_node_answers_only_what_asks_it(string line, bool isAnswered) =>
-        Assert.Equal(isAnswered, AnsweredCall.IsAnswered(line.Split(' ')));
+        Assert.Equal(isAnswered, InProcessInvocation.CanRunInProcess(line.Split(' ')));
 
     [Theory]
     [InlineData("status")]

@@ -304,7 +304,7 @@ public sealed class ApiTests : IAsyncLifetime
     [Fact]
     public async Task A_peer_that_is_nobody_here_is_refused_before_it_is_heard()
     {
-        await using var node = await TestNode.Start(new Doorkeeper(new NoAccounts(), ownUserId: -1));
+        await using var node = await TestNode.Start(new SocketAuthorizer(new NoAccounts(), ownUserId: -1));
         File.SetUnixFileMode(node.Socket, (UnixFileMode)Convert.ToInt32("666", 8));
         using var socket = ConnectAsStranger(node.Socket, out var user);
         var reply = await ReadAll(socket);
@@ -315,7 +315,7 @@ public sealed class ApiTests : IAsyncLifetime
     [Fact]
     public async Task A_member_of_the_clients_group_is_let_in_and_named()
     {
-        await using var node = await TestNode.Start(new Doorkeeper(new OneAccount(), ownUserId: -1));
+        await using var node = await TestNode.Start(new SocketAuthorizer(new OneAccount(), ownUserId: -1));
         File.SetUnixFileMode(node.Socket, (UnixFileMode)Convert.ToInt32("666", 8));
         using var socket = ConnectAsStranger(node.Socket, out _);
         var body = Encoding.UTF8.GetString(CibCodec.Encode(new CibChange.SetProperty("maintenance-mode", "true", "")));

@@ -22,7 +22,7 @@ public sealed class AuditTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         var log = new AccessLog(Write, TimeProvider.System);
-        _node = await TestNode.Start(new Doorkeeper(new Ana(), ownUserId: -1, log), log);
+        _node = await TestNode.Start(new SocketAuthorizer(new Ana(), ownUserId: -1, log), log);
         File.SetUnixFileMode(_node.Socket, (UnixFileMode)Convert.ToInt32("666", 8));
     }
 
@@ -77,7 +77,7 @@ public sealed class AuditTests : IAsyncLifetime
     public async Task Whoever_is_turned_away_is_in_the_journal_once_a_minute()
     {
         var log = new AccessLog(Write, TimeProvider.System);
-        await using var node = await TestNode.Start(new Doorkeeper(new FileAccounts("/dev/null", "/dev/null"), ownUserId: -1, log), log);
+        await using var node = await TestNode.Start(new SocketAuthorizer(new FileAccounts("/dev/null", "/dev/null"), ownUserId: -1, log), log);
         File.SetUnixFileMode(node.Socket, (UnixFileMode)Convert.ToInt32("666", 8));
         for (var time = 0; time < 20; time++)
         {

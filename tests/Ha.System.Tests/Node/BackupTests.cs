@@ -29,8 +29,8 @@ public sealed class BackupTests : IDisposable
         Assert.Equal((read, text), (change!.Configuration, change.SourceText));
         Assert.Equal(
             [
-                (BackupPlace.Host, "conf.d/a.conf", "ä"), (BackupPlace.Secrets, "door", "s3cret\n"),
-                (BackupPlace.State, "page-tokens.json", "[]"),
+                (BackupLocation.Host, "conf.d/a.conf", "ä"), (BackupLocation.Secrets, "door", "s3cret\n"),
+                (BackupLocation.State, "page-tokens.json", "[]"),
             ],
             files.Select(file => (file.Place, file.Name, Encoding.UTF8.GetString(file.Bytes))));
     }

@@ -325,7 +325,7 @@ public sealed class CommandTests : IAsyncLifetime
     [Fact]
     public async Task Who_may_not_use_the_node_is_told_so()
     {
-        await using var node = await TestNode.Start(new Ha.Node.Api.Doorkeeper(new Nobody(), ownUserId: -1));
+        await using var node = await TestNode.Start(new Ha.Node.Api.SocketAuthorizer(new Nobody(), ownUserId: -1));
         System.IO.File.SetUnixFileMode(node.Socket, UnixFileMode.None);
         if (Environment.UserName == "root")
         {
@@ -351,7 +351,7 @@ public sealed class CommandTests : IAsyncLifetime
     {
         var cib = _node.View.Cib;
         _call++;
-        foreach (var primitive in CibNames.AllResources(cib.Configuration).OfType<Primitive>())
+        foreach (var primitive in NameLookup.AllResources(cib.Configuration).OfType<Primitive>())
         {
             foreach (var node in (string[])["n1", "n2"])
             {

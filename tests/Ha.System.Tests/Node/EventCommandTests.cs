@@ -23,8 +23,8 @@ public sealed class EventCommandTests : IAsyncLifetime
             Kept(2, s_before.AddMinutes(1), "config", "", "b", "ana moves b") with { Who = "ana", Why = "disk" },
             Kept(3, s_now.AddHours(-2), "op", "n2", "a", "a is in both"),
         ]);
-        _node.Add(PastEvents.Of(Kept(3, s_now.AddHours(-2), "op", "n2", "a", "a is in both")));
-        _node.Add(PastEvents.Of(Kept(4, s_now, "op", "n2", "b", "b is new")));
+        _node.Add(EventConverter.Of(Kept(3, s_now.AddHours(-2), "op", "n2", "a", "a is in both")));
+        _node.Add(EventConverter.Of(Kept(4, s_now, "op", "n2", "b", "b is new")));
     }
 
     public Task DisposeAsync() => _node.DisposeAsync().AsTask();
@@ -51,8 +51,8 @@ public sealed class EventCommandTests : IAsyncLifetime
     {
         EventReply[] events =
         [
-            PastEvents.Of(Kept(1, s_before, "config", "", "b", "ana moves b")),
-            PastEvents.Of(Kept(2, s_before.AddSeconds(2), "op", "", "b", "b is new")),
+            EventConverter.Of(Kept(1, s_before, "config", "", "b", "ana moves b")),
+            EventConverter.Of(Kept(2, s_before.AddSeconds(2), "op", "", "b", "b is new")),
         ];
         Assert.Equal(
             "2024-02-29 23:59:58.007Z         config   ana moves b\n00:00:00.007         op       b is new\n",

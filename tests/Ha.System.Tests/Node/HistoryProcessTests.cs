@@ -24,10 +24,10 @@ public sealed class HistoryProcessTests : IDisposable
     public async Task It_puts_into_the_database_what_the_node_put_aside()
     {
         var path = Path.Combine(_folder, "history.db");
-        var kept = new TaskCompletionSource<KeepResult>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var kept = new TaskCompletionSource<HistoryWriteResult>(TaskCreationOptions.RunContinuationsAsynchronously);
         var item = new PastEvent { Number = 1, At = DateTimeOffset.UnixEpoch, Text = "it's 'quoted'\n; rm -rf $HOME" };
-        using var keeper = new HistoryKeeper(
-            new HistorySettings(path) { WriteDelay = TimeSpan.Zero, KeepInterval = TimeSpan.Zero },
+        using var keeper = new HistoryStore(
+            new HistorySettings(path) { WriteDelay = TimeSpan.Zero, FlushInterval = TimeSpan.Zero },
             [new HistoryStream("events", 10, after => after < 1 ? [item] : [], () => long.MaxValue)],
             (order, cancel) =>
             {
@@ -35,9 +35,9 @@ public sealed class HistoryProcessTests : IDisposable
                 kept.TrySetResult(result);
                 return result;
             },
-            news => kept.TrySetResult(new KeepResult(news.Text, "")));
-        keeper.Happened();
-        Assert.Equal(new KeepResult("", ""), await kept.Task);
+            news => kept.TrySetResult(new HistoryWriteResult(news.Text, "")));
+        keeper.NotifyNewItems();
+        Assert.Equal(new HistoryWriteResult("", ""), await kept.Task);
         Assert.True(File.Exists(path));
         var answer = await keeper.Read("events", new HistoryQuery { Max = 2 }, CancellationToken.None);
         Assert.Equal([item], answer.Items);
@@ -47,7 +47,7 @@ public sealed class HistoryProcessTests : IDisposable
     public void What_goes_wrong_there_is_told_in_one_line()
     {
         File.WriteAllText(Path.Combine(_folder, "file"), "");
-        var order = new KeepOrder(
+        var order = new HistoryWriteJob(
             Path.Combine(_folder, "file", "history.db"), Path.Combine(_folder, "none"), new Dictionary<string, long> { ["events"] = 1 });
         var result = HistoryProcess.Run(order, CancellationToken.None);
         Assert.Contains(Path.Combine(_folder, "file"), result.Trouble, StringComparison.Ordinal);

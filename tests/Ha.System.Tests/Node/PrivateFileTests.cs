@@ -80,5 +80,5 @@ public sealed class PrivateFileTests : IDisposable
     [Fact]
     public void An_event_shows_no_password() => Assert.Equal(
         "ana set test_passwd of db to *****",
-        EventLog.Words("ana", new CibChange.SetMeta("db", "test_passwd", "hunter2", "")));
+        EventLog.Describe("ana", new CibChange.SetMeta("db", "test_passwd", "hunter2", "")));
 }

@@ -61,7 +61,7 @@ public sealed class RehearseCommandTests : IDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        start.Environment[RehearseCommand.EndsWithInput] = "1";
+        start.Environment[RehearseCommand.ExitOnEofVariable] = "1";
         using var process = Process.Start(start)!;
         process.StandardInput.Close();
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));

@@ -20,7 +20,7 @@ public sealed class SocketFolderTests
             Directory.CreateDirectory(folder, (UnixFileMode)Convert.ToInt32(mode, 8));
         }
 
-        ApiServer.PrepareFolder(Path.Combine(folder, "api.sock"));
+        ApiServer.PrepareDirectory(Path.Combine(folder, "api.sock"));
         using var stat = Process.Start(
             new ProcessStartInfo("/usr/bin/stat", ["-c", "%G", folder]) { RedirectStandardOutput = true })!;
         Assert.Equal(group, (await stat.StandardOutput.ReadToEndAsync()).Trim());

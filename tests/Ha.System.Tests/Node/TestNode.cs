@@ -49,7 +49,7 @@ internal sealed class TestNode : INodeGateway, IListeningNode, IAsyncDisposable
     /// <summary>What the log answers instead of committing; null to commit.</summary>
     public ChangeOutcome? Answer { get; set; }
 
-    public static async Task<TestNode> Start(Doorkeeper? doorkeeper = null, AccessLog? log = null)
+    public static async Task<TestNode> Start(SocketAuthorizer? doorkeeper = null, AccessLog? log = null)
     {
         var file = ClusterFileReader.Read([("cluster.conf", Encoding.UTF8.GetBytes(Configuration))]);
         var cib = Cib.Empty;
@@ -68,7 +68,7 @@ internal sealed class TestNode : INodeGateway, IListeningNode, IAsyncDisposable
         node.Revisions.Add(node.View, [], DateTimeOffset.UnixEpoch);
         File.SetUnixFileMode(node._folder, (UnixFileMode)Convert.ToInt32("755", 8));
         node._server = await ApiServer.Start(
-            node.Socket, new ApiRoutes(node, log), doorkeeper ?? Doorkeeper.OfHost(), CancellationToken.None);
+            node.Socket, new ApiRoutes(node, log), doorkeeper ?? SocketAuthorizer.OfHost(), CancellationToken.None);
         return node;
     }
 
@@ -132,8 +132,9 @@ internal sealed class TestNode : INodeGateway, IListeningNode, IAsyncDisposable
     /// <summary>The configurations that it had.</summary>
     public RevisionLog Revisions { get; } = new();
 
-    public Task<HistoryAnswer> Past(string stream, HistoryQuery query, CancellationToken cancel) => Task.FromResult(
-        stream == PastStreams.Revisions
+    public Task<HistoryAnswer> QueryHistory(string stream, HistoryQuery query, CancellationToken cancel) =>
+        Task.FromResult(
+        stream == HistoryStreams.Revisions
         ? Revisions.With(new HistoryAnswer([], HistoryTrouble), query)
         : new HistoryAnswer(
             [.. History.Where(item => item.Number > query.Above && item.Number < query.Below && item.At >= query.Since

@@ -12,7 +12,7 @@ public sealed class WhyThenTests : IAsyncLifetime
 {
     private static readonly DateTimeOffset s_three = new(2026, 2, 28, 3, 0, 0, TimeSpan.Zero);
 
-    private readonly StepLog _steps = new();
+    private readonly ChangeJournal _steps = new();
     private TestNode _node = null!;
     private Cib _cib = Cib.Empty;
     private long _index = 10;

@@ -62,7 +62,7 @@ public sealed class DampeningTests
         // All members say which build they run, so all know of values that wait.
         foreach (var name in (string[])["n1", "n2"])
         {
-            var build = (CibChange.SetAttribute)NodeBuild.Due(node.View with { Self = "n1" }, $"1.{name}")!;
+            var build = (CibChange.SetAttribute)NodeBuild.PendingAnnouncement(node.View with { Self = "n1" }, $"1.{name}")!;
             await node.Propose(build with { Node = name }, name, TimeSpan.FromSeconds(1), limit.Token);
         }
 

@@ -143,7 +143,7 @@ internal sealed class RedisFarm : IDisposable
     {
         using var session = await RedisSession.Open(
             Cluster.Of(node).AddressOf(node), _port, Password, TimeSpan.FromSeconds(3), TimeProvider.System, default);
-        var replies = await session.AskAll(
+        var replies = await session.SendAll(
             TimeSpan.FromSeconds(5), default, [.. commands.Select(command => command.Split(' '))]);
         return string.Join(' ', replies.Zip(commands, (reply, command) => reply switch
         {
@@ -154,7 +154,7 @@ internal sealed class RedisFarm : IDisposable
                 Math.Min(number.Value, long.Parse(asked, CultureInfo.InvariantCulture))
                     .ToString(CultureInfo.InvariantCulture),
             RespReply.Number number => number.Value.ToString(CultureInfo.InvariantCulture),
-            RespReply.Refusal refusal => refusal.Reason.Split(' ')[0],
+            RespReply.Error refusal => refusal.Reason.Split(' ')[0],
             _ => "-",
         }));
     }
@@ -171,7 +171,7 @@ internal sealed class RedisFarm : IDisposable
             {
                 return await holds();
             }
-            catch (Exception e) when (RedisScene.IsExpected(e))
+            catch (Exception e) when (RedisServer.IsExpected(e))
             {
                 last = e.Message;
                 return false;

@@ -34,7 +34,7 @@ public sealed class AgentInspectionTests : IDisposable
         systemd.Units["web.service"] = new StandInUnit { FileState = "enabled" };
         var read = ClusterFileReader.ReadText("resources.web { agent = \"systemd:web\" }");
         var inspected = await AgentInspection.Of(
-            read, new NodeSettings { RunFolder = systemd.Folder }, CancellationToken.None);
+            read, new NodeSettings { RunDirectory = systemd.Folder }, CancellationToken.None);
         Assert.False(inspected.HasErrors);
         var warning = Assert.Single(inspected.Diagnostics, item => item.Code == "HA2129");
         Assert.Equal(
@@ -55,7 +55,7 @@ public sealed class AgentInspectionTests : IDisposable
         systemd.Units["db.socket"] = new StandInUnit { Active = "active" };
         var inspected = await AgentInspection.Of(
             ClusterFileReader.ReadText("resources.db { agent = \"systemd:db\" }"),
-            new NodeSettings { RunFolder = systemd.Folder }, CancellationToken.None);
+            new NodeSettings { RunDirectory = systemd.Folder }, CancellationToken.None);
         Assert.Collection(
             inspected.Diagnostics.Where(item => item.Code == "HA2129"),
             item => Assert.EndsWith(": systemd:db@main", item.Message, StringComparison.Ordinal),
@@ -86,9 +86,9 @@ public sealed class AgentInspectionTests : IDisposable
         var settings = new NodeSettings
         {
             OcfRoot = _folder.Path,
-            FenceFolder = _folder.Path,
-            InitFolder = _folder.Path,
-            RunFolder = _folder.Path,
+            FenceDirectory = _folder.Path,
+            InitDirectory = _folder.Path,
+            RunDirectory = _folder.Path,
         };
         var inspected = await AgentInspection.Of(read, settings, CancellationToken.None);
         var said = string.Join(" | ", inspected.Diagnostics.Skip(known).Select(item =>

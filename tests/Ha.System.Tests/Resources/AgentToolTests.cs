@@ -159,13 +159,13 @@ public sealed class AgentToolTests
     [Fact]
     public void Cibadmin_shows_the_lines_that_agents_cut_values_out_of()
     {
-        var all = Assert.IsType<ToolStep.Say>(Decide("cibadmin -Q")).Text;
+        var all = Assert.IsType<ToolStep.Print>(Decide("cibadmin -Q")).Text;
         Assert.StartsWith("<cib ", all.TrimStart(), StringComparison.Ordinal);
 
         // Word for word: agents count the hosts that are there with it.
         Assert.Contains("<node_state id=\"1\" uname=\"n1\" in_ccm=\"true\" crmd=\"online\"", all, StringComparison.Ordinal);
-        Assert.Contains($"crm_feature_set=\"{PacemakerLikeness.FeatureSet}\"", all, StringComparison.Ordinal);
-        var two = Assert.IsType<ToolStep.Say>(Decide("cibadmin --query --xpath //node_state//nvpair")).Text;
+        Assert.Contains($"crm_feature_set=\"{EmulatedPacemaker.FeatureSet}\"", all, StringComparison.Ordinal);
+        var two = Assert.IsType<ToolStep.Print>(Decide("cibadmin --query --xpath //node_state//nvpair")).Text;
         Assert.StartsWith("<xpath-query>\n", two, StringComparison.Ordinal);
         Assert.Contains("name=\"ping\" value=\"100\"", two, StringComparison.Ordinal);
         Assert.StartsWith("64 ", Show("cibadmin", Decide("cibadmin -Q --xpath //[")), StringComparison.Ordinal);
@@ -175,11 +175,11 @@ public sealed class AgentToolTests
     [Fact]
     public void Crm_simulate_says_what_the_running_cluster_is_about_to_do()
     {
-        var text = Assert.IsType<ToolStep.Say>(Decide("crm_simulate -Ls")).Text;
+        var text = Assert.IsType<ToolStep.Print>(Decide("crm_simulate -Ls")).Text;
         Assert.Contains("\n    * Online: [ n1 n2 ]\n", text, StringComparison.Ordinal);
         Assert.Contains("\nAssignment Scores:\n  * ", text, StringComparison.Ordinal);
         Assert.Contains("\nTransition Summary:", text, StringComparison.Ordinal);
-        Assert.DoesNotContain("Assignment", Assert.IsType<ToolStep.Say>(Decide("crm_simulate -L")).Text, StringComparison.Ordinal);
+        Assert.DoesNotContain("Assignment", Assert.IsType<ToolStep.Print>(Decide("crm_simulate -L")).Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -200,7 +200,7 @@ public sealed class AgentToolTests
                 Status = scene.Cib.Status with { HasQuorum = true },
             },
         };
-        string After(string line) => Assert.IsType<ToolStep.Say>(Decide(line, scene)).Text.Split("Revised Cluster Status:")[1];
+        string After(string line) => Assert.IsType<ToolStep.Print>(Decide(line, scene)).Text.Split("Revised Cluster Status:")[1];
         Assert.Contains("Stopped", After("crm_simulate -O /tmp/x --simulate --live-check"), StringComparison.Ordinal);
         Assert.Contains("Started n", After("crm_simulate -O /tmp/x --ticket-grant other --simulate --live-check"), StringComparison.Ordinal);
         var granted = Assert.IsType<ToolStep.Change>(Decide("crm_ticket -t other -g --force", scene)).Wanted;
@@ -271,13 +271,13 @@ public sealed class AgentToolTests
             + "pending=\"false\" unclean=\"false\" is_dc=\"true\"", MonitorXml.Of(scene, isOld: false), StringComparison.Ordinal);
         var (known, decide) = AgentTools.Find("crmadmin");
         Assert.True(ToolOptions.TryParse(["-D", "-q"], known, out var options, out _));
-        Assert.Equal(new ToolStep.Say("n2"), decide(options, scene));
+        Assert.Equal(new ToolStep.Print("n2"), decide(options, scene));
     }
 
     [Fact]
     public void Crm_mon_shows_nodes_and_resources_in_the_lines_that_agents_look_for()
     {
-        var text = Assert.IsType<ToolStep.Say>(Decide("crm_mon -1 --output-as=xml")).Text;
+        var text = Assert.IsType<ToolStep.Print>(Decide("crm_mon -1 --output-as=xml")).Text;
         Assert.Contains("<node name=\"n3\" id=\"3\" online=\"false\"", text, StringComparison.Ordinal);
         Assert.Contains("<node name=\"n1\" id=\"1\" online=\"true\" standby=\"false\"", text, StringComparison.Ordinal);
         Assert.Contains("<resource id=\"db\" resource_agent=\"ocf:heartbeat:pgsql\" role=\"Promoted\" active=\"true\"",
@@ -294,7 +294,7 @@ public sealed class AgentToolTests
     {
         await using var node = await TestNode.Start();
         var tools = Path.Combine(node.Folder, "tools");
-        Assert.Equal("", ToolLinks.Make(tools));
+        Assert.Equal("", ToolLinks.Create(tools));
         var agents = new OcfAgents("/usr/lib/ocf", tools, ValueMap<string>.Of([new("HA_SOCKET", node.Socket)]));
         var codes = new ConcurrentQueue<string>();
         foreach (var action in (string[])["start", "monitor", "promote", "monitor", "demote", "stop", "monitor"])
@@ -329,7 +329,7 @@ public sealed class AgentToolTests
     {
         await using var node = await TestNode.Start();
         using var folder = new AgentFolder();
-        Assert.Equal("", ToolLinks.Make(folder.File("tools")));
+        Assert.Equal("", ToolLinks.Create(folder.File("tools")));
         folder.Ocf("a", "export PATH=$HA_SBIN_DIR:$PATH; { " + line + "; } > $OCF_RESKEY_out 2>&1; echo $? >> $OCF_RESKEY_out\n");
         await new OcfAgents(
             folder.Path, folder.File("tools"), ValueMap<string>.Of([new("HA_SOCKET", node.Socket)])).Run(
@@ -350,7 +350,7 @@ public sealed class AgentToolTests
     public async Task A_command_without_a_running_node_fails_with_a_reason()
     {
         using var folder = new AgentFolder();
-        Assert.Equal("", ToolLinks.Make(folder.File("tools")));
+        Assert.Equal("", ToolLinks.Create(folder.File("tools")));
         folder.Ocf("a", "crm_node -n 2> $OCF_RESKEY_out; exit $(( $? == 69 ? 0 : 1 ))\n");
         var result = await new OcfAgents(
             folder.Path, folder.File("tools"), ValueMap<string>.Of([new("HA_SOCKET", folder.File("none"))])).Run(
@@ -368,16 +368,16 @@ public sealed class AgentToolTests
         Assert.StartsWith("crm_node: no node answers at", await File.ReadAllTextAsync(folder.File("out")), StringComparison.Ordinal);
     }
 
-    private static ToolStep Decide(string line, ToolScene? scene = null)
+    private static ToolStep Decide(string line, ToolContext? scene = null)
     {
         var words = line.Split(' ');
         var (known, decide) = AgentTools.Find(words[0]);
         return ToolOptions.TryParse(words[1..], known, out var options, out var error)
             ? decide(options, scene ?? Scene())
-            : new ToolStep.Say("error " + error);
+            : new ToolStep.Print("error " + error);
     }
 
-    internal static ToolScene Scene()
+    internal static ToolContext Scene()
     {
         var agent = new AgentName("ocf", "heartbeat", "pgsql");
         var configuration = new Configuration
@@ -458,12 +458,12 @@ public sealed class AgentToolTests
                 },
             ],
         };
-        return new ToolScene(Cib.Empty with { Configuration = configuration, Status = status }, "n1", true, "db:0");
+        return new ToolContext(Cib.Empty with { Configuration = configuration, Status = status }, "n1", true, "db:0");
     }
 
     private static string Show(string line, ToolStep step) => step switch
     {
-        ToolStep.Say say => say.Text,
+        ToolStep.Print say => say.Text,
         ToolStep.Fail fail => $"{fail.ExitCode} {line.Split(' ')[0]}: {fail.Text}",
         ToolStep.Change { Wanted: CibChange.SetAttribute set } =>
             $"set {set.Node} {set.Name}={set.Value} {(set.IsPermanent ? "forever" : "reboot")}",
@@ -485,6 +485,6 @@ public sealed class AgentToolTests
         var text = $"<cib>{string.Concat(Enumerable.Repeat("<a><b x=\"1\">text</b></a>", 2_000))}</cib>";
         var fail = Assert.IsType<ToolStep.Fail>(CibQuery.Find(text, path, 5_000_000));
         Assert.Contains("it takes too many steps", fail.Text, StringComparison.Ordinal);
-        Assert.IsType<ToolStep.Say>(CibQuery.Find(text, "//b[@x='1'][1]", 5_000_000));
+        Assert.IsType<ToolStep.Print>(CibQuery.Find(text, "//b[@x='1'][1]", 5_000_000));
     }
 }

@@ -18,7 +18,7 @@ public sealed class BuiltInAgentTests : IDisposable
     private readonly AgentFolder _folder = new();
 
     // The one line.
-    public BuiltInAgentTests() => BuiltInAgents.Try(MarkerAgent.Registration);
+    public BuiltInAgentTests() => BuiltInAgents.RegisterForTest(MarkerAgent.Registration);
 
     public void Dispose() => _folder.Dispose();
 
@@ -53,14 +53,15 @@ public sealed class BuiltInAgentTests : IDisposable
         var (code, help, _) = await CommandLine.Run(null, "help", "ha:marker");
         Assert.Equal(ExitCode.Ok, code);
         Assert.StartsWith("# params of agent = \"ha:marker\": A file that is on one host\n# path = ...", help, StringComparison.Ordinal);
-        Assert.Contains(help.TrimEnd(), ReferenceText.Write(BuiltInAgents.Catalog.Metadata, BuiltInAgents.Catalog.FileRules.Sections), StringComparison.Ordinal);
+        Assert.Contains(help.TrimEnd(), ReferenceText.Write(
+            BuiltInAgents.Catalog.Metadata, BuiltInAgents.Catalog.FileRules.Sections), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task It_runs_and_why_says_what_it_notes()
     {
         var cluster = new MemoryCluster("n1");
-        using var agents = BuiltInCalls.Of(BuiltInAgents.Catalog.All, new AgentSurroundings
+        using var agents = BuiltInCalls.Of(BuiltInAgents.Catalog.All, new AgentContext
         {
             Facts = cluster.Of("n1"),
             Time = TimeProvider.System,
@@ -68,7 +69,7 @@ public sealed class BuiltInAgentTests : IDisposable
             ServerEnded = _ => { },
             RingAddresses = () => [],
             Routers = null!,
-            RunFolder = _folder.Path,
+            RunDirectory = _folder.Path,
         });
         var path = _folder.File("marker");
         Assert.Equal("7 0 0", $"{await Run("monitor")} {await Run("start")} {await Run("monitor")}");
@@ -90,8 +91,8 @@ public sealed class BuiltInAgentTests : IDisposable
             ],
         };
         Assert.Equal(
-            new AgentWords("m", "n1", $"somebody wrote into {path}"),
-            Assert.Single(AgentWords.Of(Cib.Empty with { Status = status })));
+            new AgentNotes("m", "n1", $"somebody wrote into {path}"),
+            Assert.Single(AgentNotes.Of(Cib.Empty with { Status = status })));
         Assert.Equal("0 7", $"{await Run("stop")} {await Run("monitor")}");
 
         async Task<int> Run(string action) => (await agents.Run(

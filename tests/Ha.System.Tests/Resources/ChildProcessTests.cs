@@ -12,7 +12,7 @@ public sealed class ChildProcessTests
         var told = "";
         var preferred = new Thread(() =>
         {
-            Assert.Equal(0, Libc.setpriority(NativeProcess.OneProcess, 0, -20));
+            Assert.Equal(0, Libc.setpriority(NativeProcess.PrioProcess, 0, -20));
             told = ChildProcess.Run(
                 "/usr/bin/nice", [], new Dictionary<string, string>(), "", TimeSpan.FromSeconds(20), default).Result.Output;
         });

@@ -110,9 +110,9 @@ public sealed class CibAdminTests
     public void A_difference_holds_where_nothing_else_changed()
     {
         var changed = Assert.IsType<ToolStep.Rewrite>(Decide($"-C|-o|constraints|-X|{Fence}", FileScene(Small))).Text;
-        var patch = Assert.IsType<ToolStep.Say>(Diff(Small, changed));
+        var patch = Assert.IsType<ToolStep.Print>(Diff(Small, changed));
         Assert.Equal(1, patch.Code);
-        Assert.Equal("", Assert.IsType<ToolStep.Say>(Diff(Small, Small)).Text);
+        Assert.Equal("", Assert.IsType<ToolStep.Print>(Diff(Small, Small)).Text);
         var patched = Assert.IsType<ToolStep.Rewrite>(Decide($"--patch|--xml-text={patch.Text}", FileScene(Small)));
         Assert.Contains("by-handler-e", patched.Text, StringComparison.Ordinal);
         Assert.Equal(
@@ -140,10 +140,10 @@ public sealed class CibAdminTests
         Assert.Contains("<ban id=\"by-handler\" resource=\"ms\" node=\"n2\"", MonitorXml.Of(Live(next), isOld: true), StringComparison.Ordinal);
 
         // A cluster file that does not know of it leaves it there; one that no longer has the resource does not.
-        var again = EditedConfiguration.WithMade(next.Configuration, cib.Configuration);
+        var again = EditedConfiguration.WithCibadminConstraints(next.Configuration, cib.Configuration);
         Assert.Contains(again.Constraints, one => one.Id == "by-handler");
         var without = cib.Configuration with { Resources = cib.Configuration.Resources.Where(one => one.Id != "ms").ToValueList() };
-        Assert.DoesNotContain(EditedConfiguration.WithMade(next.Configuration, without).Constraints, one => one.Id == "by-handler");
+        Assert.DoesNotContain(EditedConfiguration.WithCibadminConstraints(next.Configuration, without).Constraints, one => one.Id == "by-handler");
 
         var gone = Assert.IsType<ToolStep.Change>(Decide("-D|-X|<rsc_location rsc='ms' id='by-handler'/>", Live(next)));
         Assert.Equal(cib.Configuration, CibChanges.Apply(next, gone.Wanted).Cib.Configuration);
@@ -189,18 +189,18 @@ public sealed class CibAdminTests
         return CibChanges.Apply(Cib.Empty, new CibChange.SetConfiguration(file.Configuration!, "", null, "")).Cib;
     }
 
-    private static ToolScene Live(Cib cib) => new(cib, "n1", HasQuorum: true, null);
+    private static ToolContext Live(Cib cib) => new(cib, "n1", HasQuorum: true, null);
 
-    private static ToolScene FileScene(string text) => new(
+    private static ToolContext FileScene(string text) => new(
         CibXmlReader.Read(text, "cib.xml", new Ha.Hocon.DiagnosticList())!, "n1", HasQuorum: true, null) { FileText = text };
 
-    private static ToolStep Decide(string line, ToolScene scene) => ToolOptions.TryParse(
+    private static ToolStep Decide(string line, ToolContext scene) => ToolOptions.TryParse(
         line.Split('|'), CibAdmin.Options, out var options, out var error)
         ? CibAdmin.Decide(options, scene) : new ToolStep.Fail(ExitCode.Usage, error);
 
     private static ToolStep Diff(string before, string after) => ToolOptions.TryParse(
         ["-O", before, "-N", after], CibPatch.Options, out var options, out var error)
-        ? CibPatch.Diff(options, Live(Cib.Empty) with { Given = [before, after] })
+        ? CibPatch.Diff(options, Live(Cib.Empty) with { InputTexts = [before, after] })
         : new ToolStep.Fail(ExitCode.Usage, error);
 
     private static (int Code, string Text) Run(IReadOnlyList<string> words, string file)

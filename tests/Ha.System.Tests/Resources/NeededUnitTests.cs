@@ -24,7 +24,8 @@ public sealed class NeededUnitTests
         var end = new TaskCompletionSource();
         var asked = 0;
         var keeping = new NeededUnit(Engine, systemd.Folder)
-            .Keep(() => Interlocked.Increment(ref asked) > 3, s_interval, text => said.TrySetResult(text), end.Task);
+            .Supervise(
+                () => Interlocked.Increment(ref asked) > 3, s_interval, text => said.TrySetResult(text), end.Task);
         Assert.Equal("corosync.service was down: it is started again", await said.Task.WaitAsync(TimeSpan.FromMinutes(1)));
         Assert.InRange(asked, 4, int.MaxValue);
         Assert.Equal("active", systemd.Units[Engine].Active);

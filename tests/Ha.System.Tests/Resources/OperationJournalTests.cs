@@ -33,12 +33,12 @@ public sealed class OperationJournalTests : IDisposable
         var mark = _folder.File("started");
         var left = Left($"sleep 0.7; touch {mark}");
         Directory.CreateDirectory(Path.GetDirectoryName(settings.Socket)!);
-        new OperationJournal(settings.OperationFolder).Begin(left.Id, "res:0", TimeSpan.FromSeconds(30));
+        new OperationJournal(settings.OperationDirectory).Begin(left.Id, "res:0", TimeSpan.FromSeconds(30));
 
         // As it does at each stop and each new start, where a unit file does not say otherwise.
         Directory.Delete(Path.GetDirectoryName(settings.Socket)!, recursive: true);
         _folder.Ocf("a", $"test -e {mark} && exit 0\nexit 7\n");
-        var result = await Look(new OperationJournal(settings.OperationFolder));
+        var result = await Look(new OperationJournal(settings.OperationDirectory));
         Assert.Equal((OperationStatus.Done, 0), (result.Status, result.ExitCode));
     }
 

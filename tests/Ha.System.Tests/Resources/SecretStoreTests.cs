@@ -19,17 +19,17 @@ public sealed class SecretStoreTests : IDisposable
     public void A_secret_is_kept_for_its_owner_alone_and_found_by_its_reference()
     {
         var store = Store();
-        Assert.Equal("", store.Keep("ipmi", "pa=ss\nword"));
+        Assert.Equal("", store.Save("ipmi", "pa=ss\nword"));
         Assert.Equal(
             UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(_folder.File("secrets/ipmi")));
         Assert.Equal(("", "pa=ss\nword"), (store.Find("secret://ipmi", out var secret), secret));
-        Assert.Equal("", store.Keep("ipmi", "other"));
+        Assert.Equal("", store.Save("ipmi", "other"));
         Assert.Equal(("", "other"), (store.Find("secret://ipmi", out secret), secret));
         Assert.Equal(["ipmi"], store.Names());
-        Assert.Equal("", store.Forget("ipmi"));
+        Assert.Equal("", store.Delete("ipmi"));
         Assert.Equal(
             "secret://ipmi is not on this node: ha secret set ipmi", store.Find("secret://ipmi", out secret));
-        Assert.Equal("there is no secret ipmi on this node", store.Forget("ipmi"));
+        Assert.Equal("there is no secret ipmi on this node", store.Delete("ipmi"));
     }
 
     [Theory]
@@ -61,14 +61,14 @@ public sealed class SecretStoreTests : IDisposable
     [InlineData("ok", "")]
     public void What_cannot_be_kept_is_refused(string name, string secret)
     {
-        Assert.NotEmpty(Store().Keep(name, secret));
+        Assert.NotEmpty(Store().Save(name, secret));
         Assert.Empty(Store().Names());
     }
 
     [Fact]
     public async Task Agents_get_the_secret_and_nobody_else_does()
     {
-        Store().Keep("db", "topsecret");
+        Store().Save("db", "topsecret");
         _folder.Ocf("a", "[ \"$OCF_RESKEY_passwd\" = topsecret ] || exit 1\n");
         _folder.Write("fence_a", "#!/bin/sh\ngrep -q '^passwd=topsecret$'\n");
         Assert.Equal("Done 0 ", await Run("start", "secret://db"));

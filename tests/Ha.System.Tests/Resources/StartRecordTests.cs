@@ -83,7 +83,7 @@ public sealed class StartRecordTests : IDisposable
         // It stays open for the programs that follow, but for what was seen to be stopped.
         var record = Record();
         var request = Request("monitor");
-        _ = record.Ends(request, new AgentResult(OperationStatus.Done, 7, "", TimeSpan.Zero), record.Begins(request));
+        _ = record.AfterOperation(request, new AgentResult(OperationStatus.Done, 7, "", TimeSpan.Zero), record.BeforeOperation(request));
         Assert.False(Record().MayRun("a"));
         Assert.True(Record().MayRun("b"));
     }
@@ -102,7 +102,7 @@ public sealed class StartRecordTests : IDisposable
     [InlineData("ä %0A")]
     public void Any_name_comes_back_as_it_was(string id)
     {
-        _ = Record().Begins(Request("start") with { ResourceId = id });
+        _ = Record().BeforeOperation(Request("start") with { ResourceId = id });
         Assert.True(Record().MayRun(id));
         Assert.False(Record().MayRun("a"));
     }
@@ -114,8 +114,8 @@ public sealed class StartRecordTests : IDisposable
     {
         var record = Record();
         var names = Enumerable.Range(0, count).Select(number => $"service-{number}").ToList();
-        names.ForEach(name => record.Begins(Request("start") with { ResourceId = name }));
-        names[1..].ForEach(name => record.Ends(
+        names.ForEach(name => record.BeforeOperation(Request("start") with { ResourceId = name }));
+        names[1..].ForEach(name => record.AfterOperation(
             Request("stop") with { ResourceId = name }, new AgentResult(OperationStatus.Done, 0, "", default), true));
         Assert.Equal(names[..1], names.Append("").Where(Record().MayRun));
     }

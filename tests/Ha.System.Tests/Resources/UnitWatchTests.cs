@@ -19,7 +19,7 @@ public sealed class UnitWatchTests
         await using var systemd = new StandInSystemd();
         systemd.Units[Web] = new StandInUnit { Active = "active", Name = Web };
         using var happened = new BlockingCollection<string>();
-        using var agent = new SystemdAgent(systemd.Folder) { Happened = happened.Add };
+        using var agent = new SystemdAgent(systemd.Folder) { OnUnitChanged = happened.Add };
         Assert.Equal(0, await Monitor(agent));
         systemd.Change(Web, "active", "running");
         systemd.Change(Web, "failed", "failed");
@@ -41,7 +41,7 @@ public sealed class UnitWatchTests
         await using var systemd = new StandInSystemd();
         systemd.Units[Web] = new StandInUnit { Active = "active", Name = Web };
         using var happened = new BlockingCollection<string>();
-        using var agent = new SystemdAgent(systemd.Folder) { Happened = happened.Add };
+        using var agent = new SystemdAgent(systemd.Folder) { OnUnitChanged = happened.Add };
         Assert.Equal(0, await Monitor(agent));
         systemd.BreakAll();
         Assert.True(happened.TryTake(out _, s_patience));
@@ -63,7 +63,7 @@ public sealed class UnitWatchTests
             && (calls == 1 || systemd.Calls.Count(call => call.StartsWith(method, StringComparison.Ordinal)) < calls)
                 ? refusal : null;
         using var scopes = new SystemdScopes(systemd.Folder);
-        Assert.Equal(expected, await Task.Run(() => scopes.Make("ha-web.scope", "web", 4242, new ResourceLimits(2_000_000_000, 500), s_patience)));
+        Assert.Equal(expected, await Task.Run(() => scopes.Create("ha-web.scope", "web", 4242, new ResourceLimits(2_000_000_000, 500), s_patience)));
         Assert.Equal(calls, systemd.Calls.Count(call => call == "StartTransientUnit ha-web.scope fail"));
     }
 

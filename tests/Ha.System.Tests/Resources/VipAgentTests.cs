@@ -48,14 +48,14 @@ public sealed class VipAgentTests
         await OwnNamespace.Say("/usr/bin/ip", "link", "set", "v1", "up");
         await Start(Old);
         await Start(New);
-        watch.Ends(Request("stop", $"ip={Old}"), new AgentResult(OperationStatus.Done, 0, "", default));
+        watch.AfterOperation(Request("stop", $"ip={Old}"), new AgentResult(OperationStatus.Done, 0, "", default));
         await OwnNamespace.Say("/usr/bin/ip", "addr", "del", $"{Old}/24", "dev", "v0");
         await OwnNamespace.Say("/usr/bin/ip", "addr", "del", $"{New}/64", "dev", "v0");
         Assert.True(happened.TryTake(out resource, patience));
         Assert.Equal($"vip-ip={New}", resource);
 
         async Task Start(string ip) =>
-            watch.Ends(Request("start", $"ip={ip}"), await agent.Run(Request("start", $"ip={ip}"), default));
+            watch.AfterOperation(Request("start", $"ip={ip}"), await agent.Run(Request("start", $"ip={ip}"), default));
     }
 
     [Theory]

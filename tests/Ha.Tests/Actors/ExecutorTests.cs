@@ -21,7 +21,7 @@ public sealed class ExecutorTests : PatientTestKit, IResourceAgents
     {
         _replica = CreateTestProbe();
         var config = new ReplicaConfig("n1", "x", "cluster", TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(10), 0);
-        var hands = new NodeHands(config, new NoLink(), new EmptyStore(), this, new NoAgents())
+        var hands = new NodePorts(config, new NoLink(), new EmptyStore(), this, new NoAgents())
         {
             Watcher = TestActor, Random = new Random(1), Fail = _ => { },
         };
@@ -77,5 +77,5 @@ public sealed class ExecutorTests : PatientTestKit, IResourceAgents
         Task.FromResult(new AgentResult(OperationStatus.Done, 0, "", TimeSpan.FromMilliseconds(1)));
 
     private void Move(ValueList<CommittedChange> changes) => _executor.Tell(
-        new ReplicaEvent.Moved(new ReplicaView("n1", Cib.Empty, s_epoch, 1, ["n1"]), changes), _replica.Ref);
+        new ReplicaEvent.StateChanged(new ReplicaView("n1", Cib.Empty, s_epoch, 1, ["n1"]), changes), _replica.Ref);
 }

@@ -14,7 +14,7 @@ public sealed class NodeActorTests : PatientTestKit
     public void It_passes_on_what_is_for_the_replica_and_the_answer_goes_to_who_asked()
     {
         var node = Start();
-        ExpectMsg<ReplicaEvent.Moved>();
+        ExpectMsg<ReplicaEvent.StateChanged>();
         var asked = new ReplicaMessage.Propose("r1", "ana", new CibChange.SetProperty("a", "b", ""), TimeSpan.FromMilliseconds(50));
         node.Tell(asked);
         var answer = ExpectMsg<ChangeAnswer>();
@@ -27,7 +27,7 @@ public sealed class NodeActorTests : PatientTestKit
     public void When_one_actor_fails_the_program_is_told_to_end()
     {
         var node = Start();
-        ExpectMsg<ReplicaEvent.Moved>();
+        ExpectMsg<ReplicaEvent.StateChanged>();
         Sys.ActorSelection(node.Path / "fencer").Tell(Kill.Instance);
         AwaitCondition(() => _failures.Count > 0);
         Assert.StartsWith("fencer failed: ", Assert.Single(_failures), StringComparison.Ordinal);
@@ -38,7 +38,7 @@ public sealed class NodeActorTests : PatientTestKit
     {
         Sys.EventStream.Subscribe(TestActor, typeof(UnhandledMessage));
         var node = Start();
-        ExpectMsg<ReplicaEvent.Moved>();
+        ExpectMsg<ReplicaEvent.StateChanged>();
         Sys.ActorSelection(node.Path / "coordinator").Tell("what?");
         Assert.Equal("what?", ExpectMsg<UnhandledMessage>().Message);
         node.Tell("who?");
@@ -49,7 +49,7 @@ public sealed class NodeActorTests : PatientTestKit
     {
         var config = new ReplicaConfig("n1", "n1-1", "cluster", TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(10), 0);
         var none = new NoAgents();
-        var hands = new NodeHands(config, new NoLink(), new EmptyStore(), none, none)
+        var hands = new NodePorts(config, new NoLink(), new EmptyStore(), none, none)
         {
             Watcher = TestActor, Random = new Random(1), Fail = _failures.Add,
         };

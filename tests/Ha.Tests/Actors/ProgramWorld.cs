@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Ha.Simulation;
-using Ha.Simulation.Programs;
+using Ha.Simulation.Daemons;
 
 namespace Ha.Tests.Actors;
 
@@ -10,12 +10,12 @@ internal sealed class ProgramWorld
     public ProgramWorld(int seed = 1)
     {
         Time = new SimulatedScheduler(seed);
-        Program = new SimulatedProgram(Time);
+        Program = new SimulatedDaemon(Time);
     }
 
     public SimulatedScheduler Time { get; }
 
-    public SimulatedProgram Program { get; }
+    public SimulatedDaemon Program { get; }
 
     public List<string> Said { get; } = [];
 

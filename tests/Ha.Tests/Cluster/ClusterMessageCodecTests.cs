@@ -22,9 +22,9 @@ public sealed class ClusterMessageCodecTests
         new ClusterMessage.Persisted("1.4|1:9", 5, 18, LogHash.Zero.Hex),
         new ClusterMessage.Digest("1.4|1:9", 5, 18, LogHash.Zero.Hex),
         new ClusterMessage.Echo(42),
-        new ClusterMessage.Letter("beta", new byte[] { 0, 255, 7 }),
-        new ClusterMessage.Call(5, 42),
-        new ClusterMessage.Heard(5, [new HeardCall(2, 42), new HeardCall(3, 7)]),
+        new ClusterMessage.DirectMessage("beta", new byte[] { 0, 255, 7 }),
+        new ClusterMessage.Heartbeat(5, 42),
+        new ClusterMessage.HeartbeatAck(5, [new AckedHeartbeat(2, 42), new AckedHeartbeat(3, 7)]),
     ];
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class ClusterMessageCodecTests
                 body[random.Next(body.Length)] = (byte)random.Next(256);
             }
 
-            refused += ClusterMessageCodec.TryDecode(ClusterMessageCodec.Seal(body), out _, out _) ? 0 : 1;
+            refused += ClusterMessageCodec.TryDecode(ClusterMessageCodec.AddHeader(body), out _, out _) ? 0 : 1;
         }
 
         Assert.InRange(refused, 1, 20_000);
@@ -102,7 +102,8 @@ public sealed class ClusterMessageCodecTests
     public void A_body_that_says_too_little_or_too_much_is_refused(string body, string expected)
     {
         var bytes = Convert.FromHexString(body.Replace(" ", "", StringComparison.Ordinal));
-        Assert.False(ClusterMessageCodec.TryDecode(ClusterMessageCodec.Seal(bytes), out var message, out var error));
+        Assert.False(
+            ClusterMessageCodec.TryDecode(ClusterMessageCodec.AddHeader(bytes), out var message, out var error));
         Assert.Null(message);
         Assert.Equal(expected, error);
     }

@@ -6,8 +6,8 @@ using Ha.Actors.Replication;
 using Ha.Actors.Runtime;
 using Ha.InformationBase.Model;
 using Ha.Simulation;
+using Ha.Simulation.Daemons;
 using Ha.Simulation.Engine;
-using Ha.Simulation.Programs;
 using Ha.Tests.Actors;
 
 namespace Ha.Tests.Cluster;
@@ -103,7 +103,7 @@ public sealed class DamagedLogTests : IDisposable
 
     private void Start(string name)
     {
-        var program = new Program(name, new SqliteLogStore(PathOf(name)), new SimulatedProgram(_scheduler));
+        var program = new Program(name, new SqliteLogStore(PathOf(name)), new SimulatedDaemon(_scheduler));
         var number = (uint)(Array.IndexOf(s_names, name) + 1);
         _network.StartEngine(number);
         var link = _network.Connect(number, name, _process);
@@ -116,8 +116,8 @@ public sealed class DamagedLogTests : IDisposable
             new CallbackRef(system, line => program.Lines.Add($"{((LogEvent)line).Message}")), typeof(LogEvent));
         system.EventStream.Subscribe(new CallbackRef(system, line => _failures.Add($"{name}: {line}")), typeof(Error));
         var watcher = new CallbackRef(
-            system, happened => program.View = happened is ReplicaEvent.Moved moved ? moved.View : program.View);
-        var hands = new NodeHands(config, link, program.Store, new NoAgents(), new NoAgents())
+            system, happened => program.View = happened is ReplicaEvent.StateChanged moved ? moved.View : program.View);
+        var hands = new NodePorts(config, link, program.Store, new NoAgents(), new NoAgents())
         {
             Watcher = watcher, Random = new Random(1), Fail = _failures.Add, End = program.Running.End,
         };
@@ -193,13 +193,13 @@ public sealed class DamagedLogTests : IDisposable
         File.WriteAllBytes(path, bytes);
     }
 
-    private sealed class Program(string name, SqliteLogStore store, SimulatedProgram running)
+    private sealed class Program(string name, SqliteLogStore store, SimulatedDaemon running)
     {
         public string Name => name;
 
         public SqliteLogStore Store => store;
 
-        public SimulatedProgram Running => running;
+        public SimulatedDaemon Running => running;
 
         public IClusterLink? Link { get; set; }
 

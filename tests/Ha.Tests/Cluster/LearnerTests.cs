@@ -163,8 +163,8 @@ public sealed class LearnerTests
         world.Tick(TimeSpan.FromSeconds(5));
         Assert.True(world[3].IsActive);
         Assert.True(world[3].State.Log.SnapshotIndex > 0);
-        Assert.All(world.Replicas, replica => Assert.True(replica.State.Log.Knows($"r{Changes - 400}")));
-        Assert.All(world.Replicas, replica => Assert.False(replica.State.Log.Knows("r3")));
+        Assert.All(world.Replicas, replica => Assert.True(replica.State.Log.HasRecentRequest($"r{Changes - 400}")));
+        Assert.All(world.Replicas, replica => Assert.False(replica.State.Log.HasRecentRequest("r3")));
         Assert.Single(world.Replicas.Select(replica => CibCodec.Digest(replica.State.Log.Cib)).Distinct());
     }
 

@@ -117,7 +117,7 @@ internal sealed class ReplicaWorld
             Step(replica, new ReplicaInput.Propose(
                 requestId, "test", CibCodec.Encode(change), Now + TimeSpan.FromSeconds(20))
             {
-                OnlyIn = onlyIn,
+                OnlyInEpoch = onlyIn,
             });
         }
     }
@@ -271,10 +271,10 @@ internal sealed class ReplicaWorld
                 case ReplicaEffect.Answer { Outcome: ChangeOutcome.Fail } answer:
                     Refused.Add(answer.RequestId);
                     break;
-                case ReplicaEffect.Foreseen foreseen:
+                case ReplicaEffect.PlanAhead foreseen:
                     Foreseen.Add((replica.Config.Self, foreseen.Index, replica.State.Log.CommitIndex));
                     break;
-                case ReplicaEffect.Note { Level: Akka.Event.LogLevel.ErrorLevel } note when !AllowsErrors:
+                case ReplicaEffect.LogMessage { Level: Akka.Event.LogLevel.ErrorLevel } note when !AllowsErrors:
                     Assert.Fail($"n{replica.NodeId}: {note.Text}");
                     break;
             }

@@ -133,7 +133,7 @@ public sealed class StrangeNodeTests
     public void Who_has_no_name_or_another_one_in_the_list_does_not_join(string self, uint id, string expected)
     {
         ValueList<LinkNode> nodes = [new(1, "alpha", 1), new(2, "beta", 1), new(3, "", 1)];
-        var refusal = NodeListChecks.Refusal(self, id, nodes);
+        var refusal = CorosyncChecks.Refusal(self, id, nodes);
         Assert.Equal(expected.Length > 0, refusal.Length > 0);
         Assert.StartsWith(expected, refusal, StringComparison.Ordinal);
     }
@@ -143,7 +143,7 @@ public sealed class StrangeNodeTests
     [InlineData(1, "")]
     public void An_engine_that_counts_no_votes_is_refused_in_words(uint type, string expected)
     {
-        var refusal = NodeListChecks.RefusalOfQuorum(type);
+        var refusal = CorosyncChecks.RefusalOfQuorum(type);
         Assert.Equal(expected.Length > 0, refusal.Length > 0);
         Assert.StartsWith(expected, refusal, StringComparison.Ordinal);
     }
@@ -157,7 +157,7 @@ public sealed class StrangeNodeTests
     [InlineData("none", null, "on", false)]
     [InlineData("aes256", null, null, false)]
     public void Secauth_stands_for_a_cipher_and_a_hash(string? cipher, string? hash, string? secauth, bool expected) =>
-        Assert.Equal(expected, NodeListChecks.IsEncrypted(cipher, hash, secauth));
+        Assert.Equal(expected, CorosyncChecks.IsEncrypted(cipher, hash, secauth));
 
     private static ReplicaWorld Started(int count)
     {

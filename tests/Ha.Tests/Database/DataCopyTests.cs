@@ -32,7 +32,7 @@ public sealed class DataCopyTests : IDisposable
         if (isAgain)
         {
             // Ended in the middle, when the old data was gone already.
-            Directory.Move(copy.Fresh, $"{Data}/ha-complete");
+            Directory.Move(copy.StagingPath, $"{Data}/ha-complete");
             File.Delete($"{Data}/PG_VERSION");
             Directory.Delete($"{Data}/base", recursive: true);
             copy = DataCopy.Begin(Data, [$"{_root}/space"]);

@@ -71,7 +71,7 @@ public sealed class DecisionTests
     [InlineData(ServerState.Silent, "7 9 n2 1 1:0/100 n2", "", null)]
     [InlineData(ServerState.Standby, "", "n1=1:0/100", 99)]
     public void Scores_order_who_may_be_promoted(ServerState state, string record, string known, int? expected) =>
-        Assert.Equal(expected, PromotionScoreMachine.Of(new ScoreView(
+        Assert.Equal(expected, PromotionScoreRules.Of(new ScoreView(
             "n2", state, SyncRecord.TryParse(record, out var parsed) ? parsed : null, new WalPosition(1, 0x100),
             ValueMap<string>.Of(known.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(pair =>
                 new KeyValuePair<string, string>(pair.Split('=')[0], pair.Split('=')[1]))))));
@@ -87,7 +87,7 @@ public sealed class DecisionTests
             pair => pair[0],
             pair => pair[1].Length > 0 ? int.Parse(pair[1], CultureInfo.InvariantCulture) : (int?)null);
         Assert.Equal([expected], scoreOf.Keys.Where(node =>
-            PromotionScoreMachine.IsNext(node, scoreOf.Keys.ToValueList(), one => scoreOf[one])));
+            PromotionScoreRules.IsNext(node, scoreOf.Keys.ToValueList(), one => scoreOf[one])));
     }
 
     [Theory]
@@ -122,7 +122,7 @@ public sealed class DecisionTests
         Assert.True(SyncRecord.TryParse("7 9 n1 1 1:0/100 n2", out var record));
         Assert.Equal(expected, JoinMachine.Next(new JoinView(
             "n2", record, data, 9, new WalPosition(1, 0x100), IsPrimaryUp: true, Fork: null, RewindFailed: false,
-            IsAside: false, HasHeirs: false) { IsPrimaryReady = false }));
+            IsDiverged: false, HasSuccessors: false) { IsPrimaryReady = false }));
     }
 
     [Theory]
@@ -171,7 +171,7 @@ public sealed class DecisionTests
     public void What_a_person_adds_to_the_connection_stays(string before, string expected, string kept)
     {
         var (settings, _) = PostgresSettings.Read(ValueMap<string>.Of([new("pgdata", "/d"), new("replication_password", "p:w")]));
-        var values = ServerConfiguration.Following(before, settings!, "o'neill", "n1");
+        var values = ServerConfiguration.StandbySettings(before, settings!, "o'neill", "n1");
         Assert.Contains(expected, values[0].Value, StringComparison.Ordinal);
         Assert.Contains("application_name='o\\'neill' host=n1 ", values[0].Value, StringComparison.Ordinal);
         Assert.Contains("dbname=", values[0].Value, StringComparison.Ordinal);
@@ -179,8 +179,8 @@ public sealed class DecisionTests
         Assert.Equal(kept, values[1].Value ?? "");
 
         // A primary follows nobody, and a standby again what it was told.
-        var alone = ServerConfiguration.WithSettings(before, ServerConfiguration.Following(before, settings!, "o'neill", null));
-        Assert.Equal(values, ServerConfiguration.Following(alone, settings!, "o'neill", "n1"));
+        var alone = ServerConfiguration.WithSettings(before, ServerConfiguration.StandbySettings(before, settings!, "o'neill", null));
+        Assert.Equal(values, ServerConfiguration.StandbySettings(alone, settings!, "o'neill", "n1"));
         Assert.Equal("*:*:*:replicator:p\\:w\n", ServerConfiguration.PasswordLine(settings!));
     }
 

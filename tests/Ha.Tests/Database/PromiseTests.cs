@@ -171,7 +171,7 @@ public sealed class PromiseTests
             var view = new SyncView(
                 _primary!, _rule, _record, _obeyed, _obeyedFrom, (ulong)_logs[_primary!].Count,
                 _names.Where(_connected.Contains).Select(name =>
-                    new StandbySeen(name, IsStreaming: true, (ulong)_logs[name].Count)).ToValueList(),
+                    new StandbyView(name, IsStreaming: true, (ulong)_logs[name].Count)).ToValueList(),
                 IsNew: _random.Next(4) == 0);
             switch (SyncListMachine.Next(view))
             {
@@ -184,7 +184,7 @@ public sealed class PromiseTests
                 case SyncStep.Commit commit when _random.Next(4) > 0:
                     _record = commit.Record;
                     break;
-                case SyncStep.Obey obey:
+                case SyncStep.Apply obey:
                     (_obeyed, _obeyedFrom) = (obey.List, null);
                     break;
             }

@@ -7,7 +7,7 @@ public sealed class ClusterKeyTests
     [Fact]
     public void A_key_file_is_read_as_people_save_it()
     {
-        var text = ClusterKey.Write(ClusterKey.Draw());
+        var text = ClusterKey.Write(ClusterKey.Generate());
         foreach (var saved in (string[])[text, text.TrimEnd(), "\uFEFF" + text, text.Replace("\n", "\r\n") + "\r\n \r\n"])
         {
             using var key = ClusterKey.Read(saved, out var error);
@@ -29,7 +29,7 @@ public sealed class ClusterKeyTests
     [Fact]
     public void While_a_key_is_changed_both_are_taken()
     {
-        var (old, next) = (ClusterKey.Draw(), ClusterKey.Draw());
+        var (old, next) = (ClusterKey.Generate(), ClusterKey.Generate());
         using var before = ClusterKey.Of(old)!;
         using var between = ClusterKey.Of(old, next)!;
         using var after = ClusterKey.Of(next, old)!;

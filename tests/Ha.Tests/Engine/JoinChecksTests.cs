@@ -22,7 +22,7 @@ public sealed class JoinChecksTests
     {
         var (step, whom) = JoinChecks.Choose(
             Parse(self), [.. others.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Parse)]);
-        Assert.Equal(expected, whom is null ? $"{step}" : $"{step} {whom.Name.Program.NodeId}");
+        Assert.Equal(expected, whom is null ? $"{step}" : $"{step} {whom.Name.Daemon.NodeId}");
     }
 
     [Theory]
@@ -32,7 +32,7 @@ public sealed class JoinChecksTests
     [InlineData(3, 1, false)]          // silent: it may come back
     [InlineData(4, 1, true)]           // no node of the cluster
     public void A_member_is_over_when_its_node_has_another_program(uint node, uint process, bool isOver) =>
-        Assert.Equal(isOver, JoinChecks.IsOver(Name(node, process), Parse("1:1"), [new(Name(2, 7), null)], [1, 2, 3]));
+        Assert.Equal(isOver, JoinChecks.IsStale(Name(node, process), Parse("1:1"), [new(Name(2, 7), null)], [1, 2, 3]));
 
     [Fact]
     public void Akka_has_a_program_by_its_name()
@@ -44,7 +44,7 @@ public sealed class JoinChecksTests
 
     private static MemberName Name(uint node, uint process) => new(new LinkMember(node, process), 1);
 
-    private static Belonging Parse(string text) => text.Split(':') is [var node, var founder]
-        ? new Belonging(Name(uint.Parse(node), 1), founder == "-" ? null : Name(uint.Parse(founder), 1))
+    private static JoinStatus Parse(string text) => text.Split(':') is [var node, var founder]
+        ? new JoinStatus(Name(uint.Parse(node), 1), founder == "-" ? null : Name(uint.Parse(founder), 1))
         : throw new FormatException(text);
 }

@@ -68,7 +68,7 @@ internal sealed class ViewWorld
         _hosts[node].State = null;
         foreach (var other in Nodes.Where(other => other != node).ToList())
         {
-            Travel(node, other, () => Step(other, new ViewInput.ProgramEnded(self)));
+            Travel(node, other, () => Step(other, new ViewInput.DaemonExited(self)));
         }
     }
 
@@ -180,10 +180,10 @@ internal sealed class ViewWorld
     {
         switch (effect)
         {
-            case ViewEffect.Tell tell:
+            case ViewEffect.Publish tell:
                 host.Events.Add((Now, tell.Event));
                 break;
-            case ViewEffect.Ask ask:
+            case ViewEffect.ProbeHost ask:
                 Travel(node, ask.Node, () =>
                 {
                     var isEmpty = _hosts[ask.Node].State is null;

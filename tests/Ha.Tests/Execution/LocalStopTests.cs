@@ -20,10 +20,10 @@ public sealed class LocalStopTests
     {
         var cib = RunningOn("n1", policy);
         var stopped = new List<string>();
-        if (LocalStopMachine.MustStop(cib))
+        if (LocalStopRules.MustStop(cib))
         {
-            var alone = LocalStopMachine.AloneWithoutQuorum(cib, "n1", stopAll: false, []);
-            while (LocalStopMachine.Stops(alone, "n1", stopped.Count + 1, 100) is { IsEmpty: false } stops)
+            var alone = LocalStopRules.AloneWithoutQuorum(cib, "n1", stopAll: false, []);
+            while (LocalStopRules.Stops(alone, "n1", stopped.Count + 1, 100) is { IsEmpty: false } stops)
             {
                 var stop = Assert.Single(stops);
                 stopped.Add(stop.ResourceId);
@@ -45,8 +45,8 @@ public sealed class LocalStopTests
             var result = Result("n1", "b", word[0], int.Parse(word[1], null));
             return result with { Entry = result.Entry with { LastRun = result.At } };
         });
-        var alone = LocalStopMachine.AloneWithoutQuorum(RunningOn("n1", "stop"), "n1", stopAll: false, results);
-        Assert.Equal([expected], LocalStopMachine.Stops(alone, "n1", 1, 100).Select(stop => stop.ResourceId));
+        var alone = LocalStopRules.AloneWithoutQuorum(RunningOn("n1", "stop"), "n1", stopAll: false, results);
+        Assert.Equal([expected], LocalStopRules.Stops(alone, "n1", 1, 100).Select(stop => stop.ResourceId));
     }
 
     private static Cib RunningOn(string node, string policy)
@@ -97,7 +97,7 @@ public sealed class LocalStopTests
     {
         var file = Ha.InformationBase.ConfigFile.ClusterFileReader.Read([("c", System.Text.Encoding.UTF8.GetBytes(
             $"cluster {{ name = t, properties {{ fencing-enabled = {fencing} }} }}\nnodes {{ n1 {{ id = 1 }}, n2 {{ id = 2 }} }}"))]);
-        Assert.Equal(expected, LocalStopMachine.MayOthersGoOn(
+        Assert.Equal(expected, LocalStopRules.MayOthersTakeOver(
             Cib.Empty with { Configuration = file.Configuration! },
             seen.Split(' ', StringSplitOptions.RemoveEmptyEntries).ToValueList()));
     }

@@ -45,7 +45,7 @@ public sealed class RefusalTests
         PolicyEngine.Plan(cib, 21).Graph.Actions.Where(action => action.Task == "start");
 
     private static CibChange.RecordResult Answer(string node, string operation, int expected, int code, int call) =>
-        ResultMachine.Record(
+        ResultRules.Record(
             new OperationIntent
             {
                 Node = node,

@@ -42,7 +42,7 @@ public sealed class FencingNodesTests
             },
         };
         Assert.Equal(
-            expected, $"{FencingNodes.For(cib, "n2", "n1", Now)} {(FencingNodes.RetryAt(cib, "n2", Now) ?? Now) - Now}");
+            expected, $"{FencingNodes.ChooseExecutor(cib, "n2", "n1", Now)} {(FencingNodes.RetryAt(cib, "n2", Now) ?? Now) - Now}");
     }
 
     [Theory]
@@ -54,7 +54,7 @@ public sealed class FencingNodesTests
     [InlineData("no { rsc = web, node = n1, score = -INFINITY }", "n1", "")]
     public void A_device_may_be_used_wherever_no_constraint_forbids_it(
         string constraints, string node, string expected) =>
-        Assert.Equal(expected, string.Join(' ', FencingFacts.Forbidden(Of(constraints, ""), node, Now)));
+        Assert.Equal(expected, string.Join(' ', FencingFacts.ForbiddenDevices(Of(constraints, ""), node, Now)));
 
     [Theory]
     // option; where web (priority 10) and other (priority 1) run; who is to be fenced, and how long that waits

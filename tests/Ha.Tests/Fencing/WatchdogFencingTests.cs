@@ -41,19 +41,19 @@ public sealed class WatchdogFencingTests
     public void It_begins_with_the_first_epoch_without_it_and_anew_where_something_was_not_seen()
     {
         var alone = ViewOf("20s", "20000", ["n1", "n2"]);
-        var first = Absences.None.After(new ReplicaEvent.Moved(alone, []), TimeSpan.FromSeconds(10));
+        var first = Absences.None.After(new ReplicaEvent.StateChanged(alone, []), TimeSpan.FromSeconds(10));
         Assert.Equal(TimeSpan.FromSeconds(10), first.Since["n3"]);
-        var later = first.After(new ReplicaEvent.Moved(alone, []), TimeSpan.FromSeconds(15));
+        var later = first.After(new ReplicaEvent.StateChanged(alone, []), TimeSpan.FromSeconds(15));
         Assert.Equal(TimeSpan.FromSeconds(10), later.Since["n3"]);
 
         // Two entries were committed, and this node has heard of one.
         var start = new CibChange.StartEpoch(3, [new EpochMember("n3", "")], [], "n1", [], 0);
         var missed = later.After(
-            new ReplicaEvent.Moved(alone with { CommitIndex = 9 }, [new CommittedChange(2, 9, "", "", start, "")]),
+            new ReplicaEvent.StateChanged(alone with { CommitIndex = 9 }, [new CommittedChange(2, 9, "", "", start, "")]),
             TimeSpan.FromSeconds(20));
         Assert.Equal(TimeSpan.FromSeconds(20), missed.Since["n3"]);
         var back = missed.After(
-            new ReplicaEvent.Moved(ViewOf("20s", null, ["n1", "n2", "n3"]) with { CommitIndex = 9 }, []), s_now);
+            new ReplicaEvent.StateChanged(ViewOf("20s", null, ["n1", "n2", "n3"]) with { CommitIndex = 9 }, []), s_now);
         Assert.Empty(back.Since);
     }
 

@@ -69,7 +69,7 @@ public sealed class HistoryExchangeTests : IDisposable
         await Until(b, [1, 5]);
         _others = ["a", "b", "c"];
         Start("a", [1, 2, 3, 4, 5]);
-        b.Exchange.Look();
+        b.Exchange.Wake();
         await Until(b, [1, 2, 3, 4, 5]);
     }
 
@@ -87,7 +87,7 @@ public sealed class HistoryExchangeTests : IDisposable
         var a = Start("a", [1, 2]);
         foreach (var letter in (byte[][])[[], [1, 2, 3], .. Enumerable.Range(0, 200).Select(Noise)])
         {
-            a.Exchange.Heard("b", letter);
+            a.Exchange.OnMessage("b", letter);
         }
 
         await Until(Start("b", [2]), [1, 2]);
@@ -95,7 +95,7 @@ public sealed class HistoryExchangeTests : IDisposable
 
     private static byte[] Noise(int seed)
     {
-        var bytes = HistoryLetterCodec.Encode(new HistoryLetter.Question(1, "events", 0, 9));
+        var bytes = HistorySyncCodec.Encode(new HistorySyncMessage.Question(1, "events", 0, 9));
         bytes[seed % bytes.Length] ^= (byte)(seed + 1);
         return bytes;
     }
@@ -111,10 +111,10 @@ public sealed class HistoryExchangeTests : IDisposable
             (to, letter) =>
             {
                 Interlocked.Increment(ref _letters);
-                _nodes.GetValueOrDefault(to)?.Exchange.Heard(name, letter);
+                _nodes.GetValueOrDefault(to)?.Exchange.OnMessage(name, letter);
             });
         _nodes[name] = node;
-        node.History.Happened();
+        node.History.NotifyNewItems();
         return node;
     }
 
@@ -137,28 +137,28 @@ public sealed class HistoryExchangeTests : IDisposable
             {
                 Number = number, At = s_begin.AddSeconds(number), Text = $"event {number}",
             }).ToList();
-            History = new HistoryKeeper(
-                new HistorySettings(path) { WriteDelay = TimeSpan.Zero, KeepInterval = keepInterval },
+            History = new HistoryStore(
+                new HistorySettings(path) { WriteDelay = TimeSpan.Zero, FlushInterval = keepInterval },
                 [
                     new HistoryStream(
                         "events", limit, after => [.. items.Where(item => item.Number > after)], () => long.MaxValue)
                     {
                         GapsBefore = GapsOf,
-                        Learned = told => told.ToList().ForEach(item => Learned.Enqueue((int)item.Number)),
+                        OnBackfilled = told => told.ToList().ForEach(item => Learned.Enqueue((int)item.Number)),
                     },
                 ],
                 (order, _) => HistoryWriter.Run(order), static _ => { });
             var pace = new ExchangePace
             {
-                Calm = TimeSpan.Zero,
-                Pause = TimeSpan.Zero,
-                Answer = TimeSpan.FromMilliseconds(300),
-                Retry = TimeSpan.FromMilliseconds(50),
+                SettleDelay = TimeSpan.Zero,
+                PageDelay = TimeSpan.Zero,
+                AnswerTimeout = TimeSpan.FromMilliseconds(300),
+                RetryInterval = TimeSpan.FromMilliseconds(50),
             };
             Exchange = new HistoryExchange(History, pace, peers, post);
         }
 
-        public HistoryKeeper History { get; }
+        public HistoryStore History { get; }
 
         public HistoryExchange Exchange { get; }
 

@@ -114,7 +114,7 @@ public sealed class IncludeTests
             Directory.CreateSymbolicLink(Path.Combine(inside.FullName, "dir"), "../outside");
             File.CreateSymbolicLink(Path.Combine(inside.FullName, "good.conf"), "ok.conf");
             File.CreateSymbolicLink(Path.Combine(inside.FullName, "loop.conf"), "loop.conf");
-            var files = new FolderHoconFiles(inside.FullName);
+            var files = new DirectoryHoconFiles(inside.FullName);
             Assert.NotNull(files.Read("ok.conf", out _));
             Assert.NotNull(files.Read("good.conf", out _));
             Assert.Null(files.Read("file.conf", out _));

@@ -23,7 +23,7 @@ public sealed class SecretNamesTests
     [InlineData("access-key")]
     [InlineData("key")]
     [InlineData("community")]
-    public void A_secret_is_known_by_its_name(string name) => Assert.True(SecretNames.Has(name));
+    public void A_secret_is_known_by_its_name(string name) => Assert.True(SecretNames.IsSecret(name));
 
     [Theory]
     [InlineData("passwd_script")]
@@ -37,7 +37,7 @@ public sealed class SecretNamesTests
     [InlineData("pgdata")]
     [InlineData("ip")]
     [InlineData("")]
-    public void Other_names_hold_none(string name) => Assert.False(SecretNames.Has(name));
+    public void Other_names_hold_none(string name) => Assert.False(SecretNames.IsSecret(name));
 
     [Fact]
     public void An_error_does_not_show_the_line_with_a_secret()

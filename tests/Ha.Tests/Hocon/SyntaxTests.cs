@@ -331,6 +331,6 @@ public sealed class SyntaxTests
         var document = HoconDocument.Parse("a.conf", bytes);
         Assert.Empty(document.Diagnostics);
         Assert.Equal("Büro", ((HoconScalar)((HoconObject)document.Root!).Get("name")!).Text);
-        Assert.Equal("name = Büro\r\n", MarkedText.Of(bytes));
+        Assert.Equal("name = Büro\r\n", BomText.Of(bytes));
     }
 }

@@ -75,7 +75,7 @@ public sealed class AlertFileTests
     public void A_time_is_written_as_date_writes_it(string pattern, string expected)
     {
         var at = DateTimeOffset.FromUnixTimeSeconds(1_000_000_000).AddTicks(1_234_567);
-        Assert.Equal(expected, TimePattern.Wrong(pattern) ?? TimePattern.Show(pattern, at));
+        Assert.Equal(expected, TimePattern.FirstInvalid(pattern) ?? TimePattern.Format(pattern, at));
     }
 
     [Fact]

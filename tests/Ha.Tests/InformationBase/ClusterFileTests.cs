@@ -358,10 +358,10 @@ public sealed class ClusterFileTests
         var read = ClusterFileReader.ReadText(expected, "reference.conf");
         Assert.Equal([], read.Diagnostics.Select(item => item.ToString()));
         foreach (var definition in PropertyCatalog.Cluster.Where(definition =>
-            definition.Default.Length > 0 && SupportChecks.IsActedOn(definition)))
+            definition.Default.Length > 0 && SupportChecks.IsSupported(definition)))
         {
             Assert.Contains(read.Configuration!.Properties[0].Values, pair => pair.Name == definition.Name
-                && pair.Value == ValueChecks.Normal(definition, definition.Default));
+                && pair.Value == ValueChecks.Normalize(definition, definition.Default));
         }
     }
 

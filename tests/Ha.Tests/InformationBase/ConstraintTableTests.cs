@@ -33,7 +33,7 @@ public sealed class ConstraintTableTests
               lifetime = [
         """;
 
-    public ConstraintTableTests() => ConstraintSection.Try(LimitConstraint.Table);
+    public ConstraintTableTests() => ConstraintSection.RegisterForTest(LimitConstraint.Table);
 
     [Fact]
     public void It_is_read_from_a_cluster_file_and_written_in_both_forms()

@@ -37,7 +37,7 @@ public sealed class NameCheckTests
         Assert.Equal("HA2046", error.Code);
         Assert.Contains("cannot be a name", error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain(
-            error.ToString() + error.Render(text), letter => PlainText.IsHidden(letter) && letter != '\n');
+            error.ToString() + error.Render(text), letter => PlainText.IsUnsafe(letter) && letter != '\n');
     }
 
     [Theory]

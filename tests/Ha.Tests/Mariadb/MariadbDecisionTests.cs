@@ -29,16 +29,16 @@ public sealed class MariadbDecisionTests
         string voters, long point, string others, string expected)
     {
         var record = new SyncRecord(7, 9, "n1", SyncRecord.Sorted(voters.Split(',', StringSplitOptions.RemoveEmptyEntries)), 1, new(3, 100));
-        var seen = others.Split(' ').Select(text => text.Split('/')).Select(one => new FollowerSeen(
+        var seen = others.Split(' ').Select(text => text.Split('/')).Select(one => new MariadbReplicaView(
             one[0], one[1] == "follows", one[2] == "-" ? null : long.Parse(one[2]), long.Parse(one[3]), long.Parse(one[4])));
         var step = VoterMachine.Next(new VoterView("n1", record, point, seen.ToValueList()));
         Assert.StartsWith(
             expected,
             step switch
             {
-                VoterStep.Mark mark => $"point {mark.Number}",
+                VoterStep.NewPoint mark => $"point {mark.Number}",
                 VoterStep.Commit commit => $"voters {string.Join(',', commit.Record.Voters)}",
-                VoterStep.Rest rest => $"rest {rest.Note}",
+                VoterStep.Idle rest => $"rest {rest.Note}",
                 _ => "",
             },
             StringComparison.Ordinal);
@@ -52,7 +52,7 @@ public sealed class MariadbDecisionTests
     [InlineData(2, 101, false)]
     [InlineData(1, 5, false)]
     public void Data_is_the_beginning_of_the_primarys_or_that_is_not_known(int era, ulong number, bool expected) =>
-        Assert.Equal(expected, VoterMachine.IsBeginning(new SyncRecord(7, 9, "n1", [], 1, new(3, 100)), new(era, number)));
+        Assert.Equal(expected, VoterMachine.IsPrefix(new SyncRecord(7, 9, "n1", [], 1, new(3, 100)), new(era, number)));
 
     [Theory]
     [InlineData(DataKind.None, "", 0UL, false, MariadbJoinStep.Wait)]
@@ -83,22 +83,22 @@ public sealed class MariadbDecisionTests
     [InlineData("", 0UL, "")]
     [InlineData("0-1-x'; drop", 0UL, "")]
     public void Positions_are_read(string text, ulong number, string own) =>
-        Assert.Equal((number, own), (GtidText.NumberOf(text), GtidText.Own(text)));
+        Assert.Equal((number, own), (GtidText.NumberOf(text), GtidText.Normalize(text)));
 
     [Theory]
     [InlineData("7301234567890123456 5 4711.12 -")]
     [InlineData("1 0 rest 0-1-105")]
     [InlineData("1 0 - -")]
-    public void A_mark_is_read_as_it_is_written(string text) => Assert.Equal(text, DataMark.Parse(text + "\n")?.Text);
+    public void A_mark_is_read_as_it_is_written(string text) => Assert.Equal(text, MariadbMarker.Parse(text + "\n")?.Text);
 
     [Theory]
     [InlineData("- follows 5:0/2 5:0/2", true)]
     [InlineData("12 apart 0:0/0 5:0/2", false)]
     public void A_replicas_word_is_read_as_it_is_written(string text, bool isComplete)
     {
-        var word = ReplicaWord.Parse(text);
+        var word = ReplicaAttribute.Parse(text);
         Assert.Equal((text, isComplete), (word?.Text, word?.IsComplete));
-        Assert.Null(ReplicaWord.Parse(text + " more"));
+        Assert.Null(ReplicaAttribute.Parse(text + " more"));
     }
 
     [Theory]
@@ -109,7 +109,7 @@ public sealed class MariadbDecisionTests
     [InlineData("mariadbd  Ver 10.9.8-MariaDB", "MariaDB 10.9.8 can lose")]
     [InlineData("mysqld  Ver 10.3.39-MariaDB", "MariaDB 10.3.39 is too old")]
     public void Versions_that_lose_rows_are_refused(string said, string expected) =>
-        Assert.StartsWith(expected, MariadbVersions.Refusal(MariadbVersions.Of(said)!), StringComparison.Ordinal);
+        Assert.StartsWith(expected, MariadbVersions.CheckVersion(MariadbVersions.Of(said)!), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("", "")]

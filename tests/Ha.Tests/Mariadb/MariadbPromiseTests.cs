@@ -69,7 +69,7 @@ public sealed class MariadbPromiseTests
 
         public SyncRecord? Seen { get; set; }
 
-        public ReplicaWord Word { get; set; } = new(0, false, default, default);
+        public ReplicaAttribute Word { get; set; } = new(0, false, default, default);
     }
 
     private sealed class World
@@ -171,7 +171,7 @@ public sealed class MariadbPromiseTests
             server.Log.RemoveRange(server.Applied, server.Log.Count - server.Applied);
             (server.IsOn, server.IsConnected, server.IsAcknowledging) = (false, false, false);
             server.IsComplete = (server.IsComplete && isRest && _random.Next(2) == 0) || Mistake == "restart forgotten";
-            server.Word = server.IsComplete ? server.Word : server.Word with { Wanted = ReplicaWord.Nowhere };
+            server.Word = server.IsComplete ? server.Word : server.Word with { Wanted = ReplicaAttribute.Unreachable };
         }
 
         // What its agent does, by the record that it has seen.
@@ -220,7 +220,7 @@ public sealed class MariadbPromiseTests
         private void Turn(string name, Server server, SyncRecord record)
         {
             var own = new WalPosition(server.Era, (ulong)server.Log.Count);
-            if (!VoterMachine.IsBeginning(record, own))
+            if (!VoterMachine.IsPrefix(record, own))
             {
                 if (record.Primary != _primary || record.Reached.Timeline != _record.Reached.Timeline)
                 {
@@ -238,7 +238,7 @@ public sealed class MariadbPromiseTests
             var may = VoterMachine.MayAcknowledge(record, name, server.IsComplete, server.Word.SilentUnder);
             var next = new WalPosition(
                 server.Era, (ulong)(server.Era == _record.Reached.Timeline ? _point.Number : 0) + 2);
-            server.Word = new ReplicaWord(
+            server.Word = new ReplicaAttribute(
                 may ? null : record.Serial, true, server.Word.Covered, may ? server.Word.Wanted : next);
             (server.IsAcknowledging, server.IsConnected) = (may, true);
         }
@@ -264,14 +264,14 @@ public sealed class MariadbPromiseTests
 
             switch (VoterMachine.Next(new VoterView(
                 _primary!, _record, _point.Number,
-                _servers.Where(pair => pair.Key != _primary).Select(pair => new FollowerSeen(
+                _servers.Where(pair => pair.Key != _primary).Select(pair => new MariadbReplicaView(
                     pair.Key, pair.Value.Word.IsFollowing, _silent.TryGetValue(pair.Key, out var since) ? since : null,
                     NumberOf(pair.Value.Word.Covered), NumberOf(pair.Value.Word.Wanted))).ToValueList())))
             {
                 case VoterStep.Commit commit:
                     _record = commit.Record;
                     break;
-                case VoterStep.Mark mark:
+                case VoterStep.NewPoint mark:
                     _point = (mark.Number, _servers[_primary!].Log.Count);
                     break;
             }
@@ -327,7 +327,7 @@ public sealed class MariadbPromiseTests
             _silent.Clear();
             (server.Seen, server.Applied, server.Era) = (_record, server.Log.Count, _record.Reached.Timeline);
             (server.IsOn, server.IsAcknowledging, server.IsConnected, server.IsComplete) = (true, false, false, true);
-            server.Word = new ReplicaWord(0, false, default, default);
+            server.Word = new ReplicaAttribute(0, false, default, default);
             return _acknowledged.FirstOrDefault(id => !server.Log.Contains(id)) is var lost and > 0
                 ? $"{name} was promoted without {lost} ({_record.Text})" : "";
         }

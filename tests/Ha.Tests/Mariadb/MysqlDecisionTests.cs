@@ -43,8 +43,8 @@ public sealed class MysqlDecisionTests
     [InlineData("A:1-10,B:load:1", "B:load:1", "B:load:1", "")]
     public void What_no_primary_had_is_found(string logged, string received, string foreign, string errant)
     {
-        var lineage = LineageChecks.Of(new GtidLook(Guid.Parse(Long("B")), Set("A:1-10"), GtidSet.Empty));
-        var own = new GtidLook(Guid.Parse(Long("C")), Set(logged), Set(received));
+        var lineage = LineageChecks.Of(new GtidStatus(Guid.Parse(Long("B")), Set("A:1-10"), GtidSet.Empty));
+        var own = new GtidStatus(Guid.Parse(Long("C")), Set(logged), Set(received));
         Assert.Equal(Set(foreign), LineageChecks.Foreign(own, lineage));
         Assert.Equal(Set(errant), LineageChecks.Errant(own, lineage));
     }
@@ -68,7 +68,7 @@ public sealed class MysqlDecisionTests
     [InlineData("1", 6UL)]
     [InlineData("0", 5UL)]
     public void A_commit_that_waits_counts_and_half_a_transaction_on_a_replica_does_not(string waiting, ulong number) =>
-        Assert.Equal(number, ServerDialect.Mysql.LookOf(
+        Assert.Equal(number, ServerDialect.Mysql.ParseStatus(
             Long($"owned=A:6#9 executed=A:1-5 waiting={waiting} closed=0 sealed=0 acknowledging=0 pid= uuid=A").Split(' ')
                 .ToDictionary(pair => pair.Split('=')[0], pair => pair.Split('=')[1])).Number);
 
@@ -79,7 +79,7 @@ public sealed class MysqlDecisionTests
     [InlineData("9.0.1", 1, "MySQL 9.0.1 cannot be used")]
     public void What_cannot_work_is_refused(string version, int password, string expected) => Assert.Equal(
         expected,
-        ServerDialect.Mysql.Refusal(
+        ServerDialect.Mysql.CheckVersion(
             MariadbVersions.Of($"/srv/1.2.3/mysqld  Ver {version} for Linux")!,
             MariadbSettings.Read(ValueMap<string>.Of([new("replication_password", new string('x', password))])).Settings!).Split(';')[0]);
 

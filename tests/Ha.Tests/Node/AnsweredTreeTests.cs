@@ -8,8 +8,8 @@ public sealed class AnsweredTreeTests
     [Fact]
     public async Task A_node_builds_its_commands_once_however_often_it_is_asked()
     {
-        static Task<int> Ask() => CommandTree.Answer(
-            ["pause"], new CaughtChange { Output = TextWriter.Null, Error = TextWriter.Null });
+        static Task<int> Ask() => CommandTree.RunInProcess(
+            ["pause"], new ChangeInterceptor { Output = TextWriter.Null, Error = TextWriter.Null });
         await Ask();
         var before = GC.GetAllocatedBytesForCurrentThread();
         CommandTree.Build();
@@ -25,8 +25,8 @@ public sealed class AnsweredTreeTests
     {
         var wanted = await Task.WhenAll(Enumerable.Range(0, 200).Select(number => Task.Run(async () =>
         {
-            var caught = new CaughtChange { Output = TextWriter.Null, Error = TextWriter.Null };
-            await CommandTree.Answer(["stop", $"r{number}"], caught);
+            var caught = new ChangeInterceptor { Output = TextWriter.Null, Error = TextWriter.Null };
+            await CommandTree.RunInProcess(["stop", $"r{number}"], caught);
             return Assert.Single(caught.Wanted!.Allowed!);
         })));
         Assert.Equal(Enumerable.Range(0, 200).Select(number => $"r{number}"), wanted);

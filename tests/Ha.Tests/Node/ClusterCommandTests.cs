@@ -29,14 +29,14 @@ public sealed class ClusterCommandTests : IDisposable
         Assert.True(code == ExitCode.Ok, error);
 
         var token = JoinToken.Read(output.Trim().Split("ha cluster join ")[1])!;
-        Assert.Equal(("b", "127.0.0.1:5490"), (token.Node, token.Doors.Single().ToString()));
+        Assert.Equal(("b", "127.0.0.1:5490"), (token.Node, token.Endpoints.Single().ToString()));
         var (list, mistakes) = NodesFile.Read("nodes.conf", File.ReadAllBytes(Path.Combine(_folder, "nodes.conf")));
         Assert.Empty(mistakes);
         Assert.Equal(["a", "b"], list!.Nodes.Select(node => node.Name));
 
         // What was written before stays.
         var (settings, _) = NodeFile.Read("node.conf", File.ReadAllBytes(Config), new NodeSettings());
-        Assert.Equal(("a", "embedded", $"{_folder}/state"), (settings!.Name, settings.Engine, settings.StateFolder));
+        Assert.Equal(("a", "embedded", $"{_folder}/state"), (settings!.Name, settings.Engine, settings.StateDirectory));
         Assert.StartsWith("# mine", File.ReadAllText(Config), StringComparison.Ordinal);
         Assert.Equal(
             UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(Path.Combine(_folder, "cluster.key")));

@@ -30,7 +30,7 @@ public sealed class NodeFileTests
             new NodeSettings
             {
                 Name = "alpha",
-                StateFolder = "/srv/ha",
+                StateDirectory = "/srv/ha",
                 AllowPlaintextRing = true,
                 Debug = true,
                 LeaveTimeout = TimeSpan.FromSeconds(90),

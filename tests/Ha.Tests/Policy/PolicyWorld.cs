@@ -26,7 +26,7 @@ internal sealed class PolicyWorld(int seed)
     private readonly List<OperationIntent> _pending = [];
     private readonly List<string> _log = [];
     private Cib _cib = Cib.Empty;
-    private NoticeMemory _notices = NoticeMemory.Empty;
+    private NotifyTracker _notices = NotifyTracker.Empty;
     private long _epoch;
     private long _index;
     private long _now = 1_800_000_000;
@@ -263,7 +263,7 @@ internal sealed class PolicyWorld(int seed)
         for (var step = 0; step < StepLimit; step++)
         {
             var plan = Plan();
-            foreach (var ended in CoordinatorMachine.EndedMoves(plan, _cib, _now).ToList())
+            foreach (var ended in CoordinatorRules.EndedMoves(plan, _cib, _now).ToList())
             {
                 Apply(ended);
             }
@@ -287,7 +287,7 @@ internal sealed class PolicyWorld(int seed)
                 Fenced(fencing);
             }
             else if (changes.IsEmpty
-                && _cib.Status.Moves.All(move => move.At + CoordinatorMachine.ScoresGraceSeconds > _now))
+                && _cib.Status.Moves.All(move => move.At + CoordinatorRules.ScoresGraceSeconds > _now))
             {
                 return _log.Count == 0 ? "nothing to do" : string.Join('\n', _log);
             }
@@ -361,7 +361,7 @@ internal sealed class PolicyWorld(int seed)
             var demoted = Told(intent, "operation") == "promote" ? Told(intent, "demote_uname").Trim() : "";
             _log.Add($"tell {name}: {Told(intent, "type")} {Told(intent, "operation")}"
                 + (demoted.Length > 0 ? $", demoted was {demoted}" : ""));
-            Apply(ResultMachine.Record(intent, result, intent.Node, isStartFailureFatal: true, _now));
+            Apply(ResultRules.Record(intent, result, intent.Node, isStartFailureFatal: true, _now));
             return;
         }
 
@@ -394,7 +394,7 @@ internal sealed class PolicyWorld(int seed)
             _log.Add($"{(isProbe ? "probe" : task)} {name}{(isGood ? "" : $" rc {result.ExitCode}")}");
         }
 
-        Apply(ResultMachine.Record(intent, result, intent.Node, isStartFailureFatal: true, _now));
+        Apply(ResultRules.Record(intent, result, intent.Node, isStartFailureFatal: true, _now));
     }
 
     private bool IsCloned(string resource) => _cib.Configuration.Resources.OfType<Clone>()

@@ -78,16 +78,16 @@ public sealed class RedisDecisionTests
     [InlineData("n2", "n2 o 300;n3 w 0", "commit n2,n3")]
     public void Counts_only_who_is_let_in(string voters, string others, string expected)
     {
-        var seen = others.Split(';').Select(text => text.Split(' ')).Select(words => new FollowerSeen(
+        var seen = others.Split(';').Select(text => text.Split(' ')).Select(words => new RedisReplicaView(
             words[0], words[1] == "w", words[1] == "o", words[1] == "g", ulong.Parse(words[2], CultureInfo.InvariantCulture),
             words.Length > 3 ? ulong.Parse(words[3], CultureInfo.InvariantCulture) : null)).ToValueList();
         Assert.True(SyncRecord.TryParse($"5 7 n1 1 2:0/64 {voters}", out var record));
         Assert.Equal(expected, RedisVoterMachine.Next("n1", record!, seen) switch
         {
             VoterStep.Commit commit => $"commit {string.Join(',', commit.Record.Voters)}",
-            VoterStep.Shut shut => $"shut {string.Join(',', shut.Nodes)}",
-            VoterStep.Open open => $"open {string.Join(',', open.Nodes)}",
-            VoterStep.Rest { HasCopy: true } => "rest",
+            VoterStep.Deny shut => $"shut {string.Join(',', shut.Nodes)}",
+            VoterStep.Allow open => $"open {string.Join(',', open.Nodes)}",
+            VoterStep.Idle { HasCopy: true } => "rest",
             _ => "alone",
         });
     }
@@ -131,17 +131,18 @@ public sealed class RedisDecisionTests
     [Fact]
     public void Reads_what_a_server_says_of_itself()
     {
-        var look = RedisLook.Parse(
+        var look = RedisStatus.Parse(
             "# Server\r\nrun_id:ef1b\r\nloading:0\r\naof_enabled:1\r\naof_last_write_status:ok\r\nrole:master\r\n"
             + "slave0:ip=10.0.0.2,port=6379,state=online,offset=358,lag=1\r\nslave1:ip=10.0.0.3,port=6379,state=wait_bgsave,offset=0,lag=0\r\n"
             + "master_repl_offset:360\r\ndb0:keys=7,expires=0,avg_ttl=0\r\n")!;
         Assert.Equal(
             ("ef1b", true, false, 360UL, true, true, false),
-            (look.RunId, look.IsPrimary, look.IsLinked, look.Offset, look.HasKeys, look.IsAppending, look.IsStuck));
+            (look.RunId, look.IsPrimary, look.IsLinked, look.Offset, look.HasKeys, look.IsAofEnabled,
+                look.HasDiskError));
         Assert.Equal([new RedisReplica("10.0.0.2", true, 358), new RedisReplica("10.0.0.3", false, 0)], look.Replicas);
-        Assert.Null(RedisLook.Parse("role:sentinel\r\n"));
-        Assert.Equal("7 3 - ef1b", RedisMark.Parse("7 3 - ef1b\n")!.Text);
-        Assert.Equal(new WalPosition(3, 12), RedisMark.Parse("7 3 12 rest")!.At(99));
+        Assert.Null(RedisStatus.Parse("role:sentinel\r\n"));
+        Assert.Equal("7 3 - ef1b", RedisMarker.Parse("7 3 - ef1b\n")!.Text);
+        Assert.Equal(new WalPosition(3, 12), RedisMarker.Parse("7 3 12 rest")!.At(99));
     }
 
     [Theory]
@@ -162,7 +163,7 @@ public sealed class RedisDecisionTests
     {
         RespReply.Text text => text.Value,
         RespReply.Number number => number.Value.ToString(CultureInfo.InvariantCulture),
-        RespReply.Refusal refusal => "!" + refusal.Reason,
+        RespReply.Error refusal => "!" + refusal.Reason,
         RespReply.Items items => $"[{string.Join(' ', items.Values.Select(Show))}]",
         _ => "none",
     };

@@ -96,7 +96,7 @@ public sealed class FencingDeviceTests
     [InlineData("5s", "", true)]
     [InlineData("n1/5s;n2/9s", "n1/5s;n2/9s", true)]
     public void Delays_may_tell_two_nodes_apart(string first, string second, bool expected) =>
-        Assert.Equal(expected, FencingDevices.AreToldApart(
+        Assert.Equal(expected, FencingDevices.DelaysBreakTie(
             Parse($"a:pcmk_host_list=n1,pcmk_delay_base={first} b:pcmk_host_list=n2,pcmk_delay_base={second}", ""),
             "n1", "n2"));
 

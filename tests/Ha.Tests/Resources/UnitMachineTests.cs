@@ -51,8 +51,8 @@ public sealed class UnitMachineTests
     public void A_state_leads_to_one_next_step(string action, string state, string progress, string expected) =>
         Assert.Equal(expected, Show(UnitMachine.Next(action, Unit(state), progress switch
         {
-            "fresh" => new UnitProgress.Fresh(),
-            "asked" => new UnitProgress.Asked("/job/1"),
+            "fresh" => new UnitProgress.NotSubmitted(),
+            "asked" => new UnitProgress.Submitted("/job/1"),
             _ => new UnitProgress.Ended(progress),
         })));
 

@@ -21,7 +21,8 @@ public sealed class WatchdogTests
     public void A_host_lives_while_it_does_no_harm(
         bool isActive, bool runs, string? policy, int seconds, bool expected) => Assert.Equal(
             expected,
-            WatchdogChecks.MayLive(new WatchdogView(isActive, runs, policy, TimeSpan.FromSeconds(seconds)), s_timeout));
+            WatchdogChecks.ShouldFeed(
+                new WatchdogView(isActive, runs, policy, TimeSpan.FromSeconds(seconds)), s_timeout));
 
     [Theory]
     [InlineData(true, false, 9, true)]                // patted now, it is off 20 s after it was heard at the latest
@@ -34,7 +35,7 @@ public sealed class WatchdogTests
     {
         foreach (var isActive in (bool[])[true, false])
         {
-            Assert.Equal(expected, WatchdogChecks.MayLive(
+            Assert.Equal(expected, WatchdogChecks.ShouldFeed(
                 new WatchdogView(isActive, runs, "freeze", TimeSpan.Zero)
                 {
                     Promise = s_timeout * 2,
@@ -50,11 +51,11 @@ public sealed class WatchdogTests
     {
         var device = new Counted();
         var view = new WatchdogView(true, true, null, TimeSpan.Zero);
-        using var keeper = new WatchdogKeeper(device, s_timeout);
-        Assert.True(keeper.Round(view));
-        Assert.False(keeper.Round(view with { IsActive = false, SinceActive = s_timeout }));
-        Assert.False(keeper.Round(view));
-        keeper.Farewell();
+        using var keeper = new WatchdogFeeder(device, s_timeout);
+        Assert.True(keeper.TryFeed(view));
+        Assert.False(keeper.TryFeed(view with { IsActive = false, SinceActive = s_timeout }));
+        Assert.False(keeper.TryFeed(view));
+        keeper.DisarmOnExit();
         Assert.Equal((1, 0), (device.Pats, device.Disarms));
     }
 
@@ -63,12 +64,12 @@ public sealed class WatchdogTests
     {
         var device = new Counted();
         var view = new WatchdogView(true, true, null, TimeSpan.Zero) { Promise = s_timeout * 2 };
-        using var keeper = new WatchdogKeeper(device, s_timeout);
-        Assert.False(keeper.Round(view with { SinceHeard = s_timeout }));
-        Assert.True(keeper.Round(view));
-        keeper.Farewell();
+        using var keeper = new WatchdogFeeder(device, s_timeout);
+        Assert.False(keeper.TryFeed(view with { SinceHeard = s_timeout }));
+        Assert.True(keeper.TryFeed(view));
+        keeper.DisarmOnExit();
         Assert.False(device.Pats != 1 || device.Disarms != 1);
-        keeper.Round(view);
+        keeper.TryFeed(view);
         Assert.Equal(1, device.Pats);
     }
 
@@ -77,7 +78,7 @@ public sealed class WatchdogTests
     {
         var path = Path.GetTempFileName();
         var record = new WatchdogRecordFile(path, "boot");
-        Assert.True(record.Write(new WatchdogLegacy(s_timeout * 2, TimeSpan.FromSeconds(12))));
+        Assert.True(record.Write(new SavedWatchdogState(s_timeout * 2, TimeSpan.FromSeconds(12))));
         Assert.InRange(record.Read()!.SinceHeard, TimeSpan.FromSeconds(12), TimeSpan.FromSeconds(60));
         Assert.Null(new WatchdogRecordFile(path, "next boot").Read());
 
@@ -86,7 +87,7 @@ public sealed class WatchdogTests
         var watchdog = NodeWatchdog.Open(
             () => (new Counted(), TimeSpan.FromSeconds(++opened)), s_timeout, record, _ => true);
         Assert.Equal(0, opened);
-        watchdog.Keeper.Round(new WatchdogView(true, true, null, TimeSpan.Zero));
+        watchdog.Keeper.TryFeed(new WatchdogView(true, true, null, TimeSpan.Zero));
         Assert.Equal(1, opened);
         Assert.True(record.Write(null));
         NodeWatchdog.Open(() => (new Counted(), TimeSpan.FromSeconds(++opened)), s_timeout, record, _ => true);
@@ -97,9 +98,9 @@ public sealed class WatchdogTests
     public void A_clean_end_disarms_it()
     {
         var device = new Counted();
-        using var keeper = new WatchdogKeeper(device, s_timeout);
-        Assert.True(keeper.Round(new WatchdogView(false, false, null, s_timeout)));
-        keeper.Farewell();
+        using var keeper = new WatchdogFeeder(device, s_timeout);
+        Assert.True(keeper.TryFeed(new WatchdogView(false, false, null, s_timeout)));
+        keeper.DisarmOnExit();
         Assert.Equal((1, 1), (device.Pats, device.Disarms));
     }
 
@@ -119,7 +120,7 @@ public sealed class WatchdogTests
 
         public int Disarms { get; private set; }
 
-        public void Pat() => Pats++;
+        public void Feed() => Pats++;
 
         public void Disarm() => Disarms++;
 

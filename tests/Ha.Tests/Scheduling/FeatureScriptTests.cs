@@ -42,7 +42,7 @@ public sealed class FeatureScriptTests : IDisposable
             <primitive id='far' class='ocf' provider='pacemaker' type='remote'/>
             <primitive id='power' class='stonith' type='fence_lab'/></resources></configuration></cib>
             """;
-        var run = Scheduler.View(CibXmlReader.Read(text, "cib.xml", new DiagnosticList())!, 1_700_000_000);
+        var run = Scheduler.Unpack(CibXmlReader.Read(text, "cib.xml", new DiagnosticList())!, 1_700_000_000);
         Assert.Equal(expected, run.CanFence(run.Nodes.Single(node => node.Name == "far")));
         Assert.False(run.CanFence(run.Nodes.Single(node => node.Name == "n1")));
     }

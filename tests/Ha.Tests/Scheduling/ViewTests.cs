@@ -150,7 +150,7 @@ public sealed class ViewTests
         var cib = CibXmlReader.Read(text, "test.xml", new DiagnosticList());
         Assert.NotNull(cib);
         var shown = new StringWriter { NewLine = "\n" };
-        StatusText.Write(Scheduler.View(cib, Now), shown);
+        CrmStatusText.Write(Scheduler.Unpack(cib, Now), shown);
         return shown.ToString();
     }
 

@@ -7,7 +7,7 @@ namespace Ha.Tests.Trial;
 
 /// <summary>ha:marker, an agent as somebody would add one: it keeps a file on one host, for programs that look whether
 /// they are on the active one.</summary>
-internal sealed class MarkerAgent(AgentSurroundings around) : IResourceAgents
+internal sealed class MarkerAgent(AgentContext around) : IResourceAgents
 {
     /// <summary>All that the program needs to know of it.</summary>
     public static readonly BuiltInAgent Registration = new()
@@ -28,7 +28,7 @@ internal sealed class MarkerAgent(AgentSurroundings around) : IResourceAgents
                 new AgentAction { Name = "monitor", Timeout = TimeSpan.FromSeconds(5), Interval = TimeSpan.FromSeconds(1) },
             ],
         },
-        Make = around => new MarkerAgent(around),
+        Create = around => new MarkerAgent(around),
         CheckFile = CheckFile,
         InspectHost = (parameters, _, _) => Task.FromResult(InspectHost(parameters.GetValueOrDefault("path") ?? "/")),
     };

@@ -23,7 +23,7 @@ public sealed class AddressSightingsTests
             var told = new List<Sighting>();
             foreach (var word in announcements.Split(' '))
             {
-                told.AddRange(sightings.Take(
+                told.AddRange(sightings.OnFrame(
                     Announce(address, word[^1]), LinkType.Ethernet, TimeSpan.FromSeconds(int.Parse(word[..^1]))));
             }
 
@@ -39,11 +39,11 @@ public sealed class AddressSightingsTests
         var sightings = new AddressSightings(address);
         var question = AnnouncementCodec.GratuitousArp(IPAddress.Parse("10.0.0.9"), Card('c'));
         address.Write(question.AsSpan(38));
-        Assert.Empty(sightings.Take(question, LinkType.Ethernet, TimeSpan.Zero));
-        Assert.Empty(sightings.Look(TimeSpan.FromSeconds(0.9)));
-        Assert.Equal("10.0.0.9 asks for 10.0.0.100, and nobody answers", Assert.Single(sightings.Look(TimeSpan.FromSeconds(1))).Text);
-        Assert.Empty(sightings.Look(TimeSpan.FromSeconds(2)));
-        Assert.Equal("has", Assert.Single(sightings.Take(
+        Assert.Empty(sightings.OnFrame(question, LinkType.Ethernet, TimeSpan.Zero));
+        Assert.Empty(sightings.CheckTimeouts(TimeSpan.FromSeconds(0.9)));
+        Assert.Equal("10.0.0.9 asks for 10.0.0.100, and nobody answers", Assert.Single(sightings.CheckTimeouts(TimeSpan.FromSeconds(1))).Text);
+        Assert.Empty(sightings.CheckTimeouts(TimeSpan.FromSeconds(2)));
+        Assert.Equal("has", Assert.Single(sightings.OnFrame(
             Announce("10.0.0.100", 'a'), LinkType.Ethernet, TimeSpan.FromSeconds(3))).Kind);
     }
 

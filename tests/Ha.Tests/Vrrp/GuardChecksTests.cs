@@ -45,30 +45,30 @@ public sealed class GuardChecksTests
     public void Guard_and_process_share_what_is_held_and_one_of_them_has_it()
     {
         var plan = PlanOf(Router(), Router() with { Vrid = 52 });
-        using var guard = GuardBoard.Create(plan);
-        using var process = GuardBoard.Open(guard.Name, plan);
+        using var guard = GuardSharedMemory.Create(plan);
+        using var process = GuardSharedMemory.Open(guard.Name, plan);
         process.Hold(1, isHeld: true);
         process.Sent(1, 30, true, Own, 77);
         Assert.Equal(new HeldRouter(AddressHolder.Process, 30, 77, Own, true), guard.Of(1));
         Assert.Equal(AddressHolder.Nobody, guard.Of(0).Holder);
-        Assert.True(guard.TryPass(1, AddressHolder.Process, AddressHolder.Guard));
-        Assert.True(process.TryPass(1, AddressHolder.Guard, AddressHolder.Process));
-        Assert.False(guard.TryPass(1, AddressHolder.Guard, AddressHolder.Nobody));
+        Assert.True(guard.TryTransfer(1, AddressHolder.Process, AddressHolder.Guard));
+        Assert.True(process.TryTransfer(1, AddressHolder.Guard, AddressHolder.Process));
+        Assert.False(guard.TryTransfer(1, AddressHolder.Guard, AddressHolder.Nobody));
     }
 
     [Fact]
     public void A_process_with_another_plan_is_refused()
     {
-        using var guard = GuardBoard.Create(PlanOf(Router()));
+        using var guard = GuardSharedMemory.Create(PlanOf(Router()));
         foreach (var other in (VrrpPlan[])[PlanOf(Router() with { Vrid = 52 }), PlanOf(Router(), Router())])
         {
-            var error = Assert.Throws<LinkException>(() => GuardBoard.Open(guard.Name, other));
+            var error = Assert.Throws<LinkException>(() => GuardSharedMemory.Open(guard.Name, other));
             Assert.Contains("another one than at the start", error.Message, StringComparison.Ordinal);
         }
 
         foreach (var name in (string[])["", "1", "x:y", "0:0", $"{Environment.ProcessId}:99999"])
         {
-            Assert.Throws<LinkException>(() => GuardBoard.Open(name, PlanOf(Router())));
+            Assert.Throws<LinkException>(() => GuardSharedMemory.Open(name, PlanOf(Router())));
         }
     }
 

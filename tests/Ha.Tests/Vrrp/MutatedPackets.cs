@@ -206,9 +206,9 @@ internal sealed class MutatedPackets
         // Now and then nothing comes for a while.
         _nowNs += Next(8, 0) == 0 ? 5_000_000_000 : 1_000_000;
         var payload = frame.Slice(parts.PayloadAt, parts.PayloadBytes);
-        AdvertChecks.Judge(_routers, [s_own], payload, parts.Carrier, VrrpPolicy.Rfc5798, out _);
-        AdvertChecks.Judge(_routers, [s_own], payload, parts.Carrier, VrrpPolicy.Rfc9568, out _);
-        var verdict = AdvertChecks.Judge(_routers, [s_own], payload, parts.Carrier, VrrpPolicy.Dual, out var advert);
+        AdvertChecks.Validate(_routers, [s_own], payload, parts.Carrier, VrrpPolicy.Rfc5798, out _);
+        AdvertChecks.Validate(_routers, [s_own], payload, parts.Carrier, VrrpPolicy.Rfc9568, out _);
+        var verdict = AdvertChecks.Validate(_routers, [s_own], payload, parts.Carrier, VrrpPolicy.Dual, out var advert);
         Verdicts[(int)verdict.Discard]++;
         if (verdict.IsAccepted)
         {

@@ -39,7 +39,7 @@ public sealed class RouterSightingsTests
         var told = new List<Sighting>();
         foreach (var frame in capture!.Frames)
         {
-            told.AddRange(sightings.Take(
+            told.AddRange(sightings.OnFrame(
                 bytes.AsSpan(frame.At, frame.Length), capture.Link, TimeSpan.FromTicks(frame.TimeNs / 100)));
         }
 

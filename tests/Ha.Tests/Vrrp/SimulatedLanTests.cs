@@ -195,7 +195,7 @@ public sealed class SimulatedLanTests
         var changes = lan.Changes.Count;
         lan.RunTo(60_000);
         Assert.Equal(changes, lan.Changes.Count);
-        Assert.Equal(VrrpChecksumForms.PseudoHeader, lan.Hosts[0].StateOf(0).HeardChecksum);
+        Assert.Equal(VrrpChecksumForms.PseudoHeader, lan.Hosts[0].StateOf(0).PeerChecksum);
     }
 
     [Fact] // 3, row 14: a stranger with our number and other addresses

@@ -157,7 +157,7 @@ internal sealed class SimulatedRouterHost
     {
         if (!IsRunning)
         {
-            var heard = AdvertChecks.Judge(_routers.AsSpan(lan, 1), [Own], packet, carrier, _policy, out var other);
+            var heard = AdvertChecks.Validate(_routers.AsSpan(lan, 1), [Own], packet, carrier, _policy, out var other);
             _isGuarded[lan] &= !heard.IsAccepted || other.Priority == VirtualRouterTimes.ResignPriority;
             return;
         }
@@ -168,7 +168,7 @@ internal sealed class SimulatedRouterHost
             return;
         }
 
-        var verdict = AdvertChecks.Judge(_routers.AsSpan(lan, 1), [Own], packet, carrier, _policy, out var advert);
+        var verdict = AdvertChecks.Validate(_routers.AsSpan(lan, 1), [Own], packet, carrier, _policy, out var advert);
         if (verdict.IsAccepted)
         {
             var isMember = _lan.Hosts.Any(host => host.Own == carrier.Source && host._policy == VrrpPolicy.Dual);

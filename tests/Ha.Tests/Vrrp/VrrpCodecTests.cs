@@ -177,7 +177,7 @@ public sealed class VrrpCodecTests
     [InlineData(VrrpTrailerMode.Enforce, VrrpTrailerError.Missing, false)]
     [InlineData(VrrpTrailerMode.Enforce, VrrpTrailerError.None, true)]
     public void X03_the_mode_says_what_a_trailer_is_worth(VrrpTrailerMode mode, VrrpTrailerError error, bool counts) =>
-        Assert.Equal(counts, AdvertChecks.JudgeTrailer(mode, error) == VrrpDiscard.None);
+        Assert.Equal(counts, AdvertChecks.ValidateTrailer(mode, error) == VrrpDiscard.None);
 
     [Theory] // X01, R01, R23: transport, source, destination, TTL
     [InlineData(VrrpTransport.Unicast, "10.79.0.15", "10.79.0.6", 255, VrrpDiscard.None)]
@@ -204,7 +204,7 @@ public sealed class VrrpCodecTests
         var carrier = new VrrpCarrier(Address(source), Address(destination), ttl);
         var packet = new byte[12];
         VrrpCodec.Encode(packet, Advert(3, 130, 50), router.Advertised, carrier);
-        var verdict = AdvertChecks.Judge([router], [Address("10.79.0.6")], packet, carrier, VrrpPolicy.Dual, out _);
+        var verdict = AdvertChecks.Validate([router], [Address("10.79.0.6")], packet, carrier, VrrpPolicy.Dual, out _);
         Assert.Equal(new VrrpVerdict(0, expected, VrrpRemarks.None), verdict);
     }
 

@@ -97,7 +97,7 @@ public class PlainHistoryTests
         var (one, other) = (new DiagnosticList(), new DiagnosticList());
         var cib = CibXmlReader.Read(text, "cib.xml", one);
         using var stream = new MemoryStream(Encoding.UTF8.GetBytes(text));
-        Assert.Equal(CibXmlReader.ReadAsAny(stream, "cib.xml", other), cib);
+        Assert.Equal(CibXmlReader.ReadWithGeneralParser(stream, "cib.xml", other), cib);
         Assert.Equal(other.Items.Select(item => item.ToString()), one.Items.Select(item => item.ToString()));
         return cib;
     }

@@ -26,7 +26,7 @@ internal abstract class ConstraintKind(string name, string element, string meani
     public abstract IEnumerable<Rule> RulesIn(Constraint constraint);
 
     /// <summary>True if a required resource is missing and the constraint has no resource sets.</summary>
-    public abstract bool IsAboutNothing(Constraint constraint);
+    public abstract bool LacksResources(Constraint constraint);
 
     public abstract Constraint Read(string id, FileScope body);
 
@@ -64,11 +64,11 @@ internal sealed class ConstraintKind<T>(
 
     /// <summary>True if resource sets override individually named resources, in which case an import drops those
     /// names.</summary>
-    public bool AreSetsAlone { get; init; }
+    public bool SetsOverrideNames { get; init; }
 
     /// <summary>Returns the reason why a CIB constraint cannot be imported, beyond the checks of its individual values;
     /// empty if it can be.</summary>
-    public Func<T, string> Refusal { get; init; } = static _ => "";
+    public Func<T, string> ImportError { get; init; } = static _ => "";
 
     /// <summary>Applies the defaults that depend on several keys to an imported constraint.</summary>
     public Func<T, T> AfterImport { get; init; } = static one => one;
@@ -85,7 +85,7 @@ internal sealed class ConstraintKind<T>(
     public override IEnumerable<Rule> RulesIn(Constraint constraint) =>
         _rules.SelectMany(key => (ValueList<Rule>)key.ValueIn((T)constraint)!);
 
-    public override bool IsAboutNothing(Constraint constraint) =>
+    public override bool LacksResources(Constraint constraint) =>
         !HasSets((T)constraint) && _targets.Any(target => !IsNamed((T)constraint, target));
 
     public override Constraint Read(string id, FileScope body)
@@ -123,7 +123,7 @@ internal sealed class ConstraintKind<T>(
 
     public override (Constraint? Constraint, string Problem) Import(Constraint constraint, ImportedNames names)
     {
-        var one = AreSetsAlone && HasSets((T)constraint)
+        var one = SetsOverrideNames && HasSets((T)constraint)
             ? _targets.Aggregate((T)constraint, (rest, target) => target.Key.Without(rest))
             : (T)constraint;
         if (NamesIn(one).FirstOrDefault(name => !names.IsResourceOrTag(name)) is { } unknown)
@@ -131,12 +131,12 @@ internal sealed class ConstraintKind<T>(
             return (null, $"there is no resource '{unknown}'");
         }
 
-        if (IsAboutNothing(one))
+        if (LacksResources(one))
         {
             return (null, "it names no resource");
         }
 
-        if (Refusal(one) is { Length: > 0 } refusal)
+        if (ImportError(one) is { Length: > 0 } refusal)
         {
             return (null, refusal);
         }

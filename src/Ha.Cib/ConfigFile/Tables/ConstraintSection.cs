@@ -23,7 +23,7 @@ internal sealed class ConstraintSection(IReadOnlyList<ConstraintKind> kinds)
         "constraints", "Where, together with what, and in which order", [.. kinds.Select(kind => kind.Definition)]);
 
     /// <summary>Registers an extra kind of constraint for the current async flow. For tests only.</summary>
-    public static void Try(ConstraintKind trial) =>
+    public static void RegisterForTest(ConstraintKind trial) =>
         s_trial.Value = new ConstraintSection([.. ConstraintTables.All, trial]);
 
     /// <summary>Reads the constraints section of a cluster configuration file.</summary>
@@ -95,7 +95,7 @@ internal sealed class ConstraintSection(IReadOnlyList<ConstraintKind> kinds)
                 }
             }
 
-            if (kind.IsAboutNothing(constraint))
+            if (kind.LacksResources(constraint))
             {
                 diagnostics.Warning("HA4062", at, $"constraint '{constraint.Id}' names no resource; it is ignored");
             }

@@ -19,7 +19,7 @@ internal static class ConstraintTables
     /// <summary>The keys of a resource set inside a constraint.</summary>
     public static ElementTable<ResourceSet> ResourceSet { get; } =
         new ElementTable<ResourceSet>("constraints.KIND.ID.sets[]", "A set of resources")
-            .Also("id", "Its id; derived where not set")
+            .SchemaOnly("id", "Its id; derived where not set")
             .Key("members", new MembersForm("resource_ref"), "Ids of resources or tags; must be there",
                 one => one.Members, (one, names) => one with { Members = names })
             .Key("sequential", s_flag, "One after the other",
@@ -54,14 +54,14 @@ internal static class ConstraintTables
             .Key("resource-discovery", new WordForm(["always", "never", "exclusive"]),
                 "Whether it is looked for there",
                 one => one.ResourceDiscovery, (one, word) => one with { ResourceDiscovery = word }, "always")
-            .Also("rule", "Instead of a node: a rule that gives a score to nodes", ValueKind.Object)
+            .SchemaOnly("rule", "Instead of a node: a rule that gives a score to nodes", ValueKind.Object)
             .Key("rules", new RulesForm("rule", "rule"), "The same, several",
                 one => one.Rules, (one, rules) => one with { Rules = rules })
             .Key("lifetime", s_lifetime, "Rules that say when the constraint holds",
                 one => one.Lifetime, (one, rules) => one with { Lifetime = rules }))
     {
         AfterReading = NodeOrRules,
-        Refusal = one => one.Node is null && one.Rules.IsEmpty ? "it has neither a node nor a rule" : "",
+        ImportError = one => one.Node is null && one.Rules.IsEmpty ? "it has neither a node nor a rule" : "",
         AfterImport = one => one.Rules.IsEmpty
             ? one with { Score = one.Score ?? "0" }
             : one with { Node = null, Score = null },
@@ -79,9 +79,9 @@ internal static class ConstraintTables
                 one => one.ResourceRole, (one, role) => one with { ResourceRole = role }, "Started")
             .Key("with-rsc-role", s_role, "Role of the second",
                 one => one.WithResourceRole, (one, role) => one with { WithResourceRole = role }, "Started")
-            .Old("rsc-instance", s_text, "single instances cannot be named",
+            .Legacy("rsc-instance", s_text, "single instances cannot be named",
                 one => one.ResourceInstance, (one, number) => one with { ResourceInstance = number })
-            .Old("with-rsc-instance", s_text, "single instances cannot be named",
+            .Legacy("with-rsc-instance", s_text, "single instances cannot be named",
                 one => one.WithResourceInstance, (one, number) => one with { WithResourceInstance = number })
             .Key("score", s_score, "How much; -INFINITY keeps them apart",
                 one => one.Score, (one, score) => one with { Score = score }, "INFINITY")
@@ -93,7 +93,7 @@ internal static class ConstraintTables
             .Key("lifetime", s_lifetime, "Rules that say when the constraint holds",
                 one => one.Lifetime, (one, rules) => one with { Lifetime = rules }))
     {
-        AreSetsAlone = true,
+        SetsOverrideNames = true,
 
         // The default score differs: INFINITY in a configuration file, but 0 in Pacemaker's XML.
         AfterReading = (_, one) => one with { Score = one.Score ?? "INFINITY" },
@@ -112,13 +112,13 @@ internal static class ConstraintTables
                 one => one.FirstAction, (one, action) => one with { FirstAction = action }, "start")
             .Key("then-action", s_orderedAction, "The later action; the same as the first",
                 one => one.ThenAction, (one, action) => one with { ThenAction = action })
-            .Old("first-instance", s_text, "single instances cannot be named",
+            .Legacy("first-instance", s_text, "single instances cannot be named",
                 one => one.FirstInstance, (one, number) => one with { FirstInstance = number })
-            .Old("then-instance", s_text, "single instances cannot be named",
+            .Legacy("then-instance", s_text, "single instances cannot be named",
                 one => one.ThenInstance, (one, number) => one with { ThenInstance = number })
             .Key("kind", new WordForm(s_kinds), "How strictly",
                 one => one.Kind, (one, kind) => one with { Kind = kind }, "Mandatory")
-            .Old("score", s_score, "", one => one.Score, (one, score) => one with { Score = score })
+            .Legacy("score", s_score, "", one => one.Score, (one, score) => one with { Score = score })
             .Key("symmetrical", s_flag, "The reverse holds for the opposite actions",
                 one => one.Symmetrical, (one, flag) => one with { Symmetrical = flag }, "true")
             .Key("require-all", s_flag, "All instances of a clone must be active first",
@@ -127,7 +127,7 @@ internal static class ConstraintTables
             .Key("lifetime", s_lifetime, "Rules that say when the constraint holds",
                 one => one.Lifetime, (one, rules) => one with { Lifetime = rules }))
     {
-        AreSetsAlone = true,
+        SetsOverrideNames = true,
         AfterImport = one => one with { Kind = KindOf(one), Score = null },
     };
 
@@ -146,7 +146,7 @@ internal static class ConstraintTables
                 one => one.LossPolicy, (one, policy) => one with { LossPolicy = policy }, "stop")
             .Key("sets", s_sets, "Or sets of resources", one => one.Sets, (one, sets) => one with { Sets = sets }))
     {
-        AreSetsAlone = true,
+        SetsOverrideNames = true,
     };
 
     /// <summary>All kinds of constraint, in configuration file order.</summary>

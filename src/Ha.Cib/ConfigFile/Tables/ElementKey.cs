@@ -12,10 +12,10 @@ internal abstract class ElementKey<T>(string name, ValueForm form)
     public ValueForm Form => form;
 
     /// <summary>True for a legacy XML attribute that has no configuration file equivalent.</summary>
-    public bool IsOld { get; init; }
+    public bool IsLegacy { get; init; }
 
     /// <summary>The reason why an element that sets this key cannot be imported; empty if it can be.</summary>
-    public string Refusal { get; init; } = "";
+    public string ImportError { get; init; } = "";
 
     public abstract bool IsSet(T element);
 

@@ -39,7 +39,7 @@ internal sealed class ElementTable<T>(string path, string meaning)
     }
 
     /// <summary>Adds a configuration file key to the schema only. The caller reads and writes its value.</summary>
-    public ElementTable<T> Also(string name, string meaning, ValueKind kind = ValueKind.Text)
+    public ElementTable<T> SchemaOnly(string name, string meaning, ValueKind kind = ValueKind.Text)
     {
         _definitions.Add(new PropertyDefinition(name, kind, "", meaning));
         return this;
@@ -51,14 +51,14 @@ internal sealed class ElementTable<T>(string path, string meaning)
     /// <param name="refusal">The reason why an element that sets it cannot be imported; empty if it can be.</param>
     /// <param name="get">Gets the value from the element.</param>
     /// <param name="set">Returns a copy of the element with the value set.</param>
-    public ElementTable<T> Old<TValue>(
+    public ElementTable<T> Legacy<TValue>(
         string name, ValueForm<TValue> form, string refusal, Func<T, TValue> get, Func<T, TValue, T> set) =>
-        Add(new ElementKey<T, TValue>(name, form, get, set) { IsOld = true, Refusal = refusal }, "");
+        Add(new ElementKey<T, TValue>(name, form, get, set) { IsLegacy = true, ImportError = refusal }, "");
 
     /// <summary>Reads all keys from a HOCON object and reports unknown keys as errors.</summary>
     public T Read(FileScope body, T start, string owner = "")
     {
-        var element = _keys.Where(key => !key.IsOld).Aggregate(start, (one, key) => key.Read(body, one, owner));
+        var element = _keys.Where(key => !key.IsLegacy).Aggregate(start, (one, key) => key.Read(body, one, owner));
         body.RejectOthers(Section);
         return element;
     }
@@ -66,7 +66,7 @@ internal sealed class ElementTable<T>(string path, string meaning)
     /// <summary>Adds the element's keys to a HOCON object.</summary>
     public TreeFields Write(TreeFields fields, T element, string owner = "")
     {
-        foreach (var key in _keys.Where(key => !key.IsOld))
+        foreach (var key in _keys.Where(key => !key.IsLegacy))
         {
             key.Write(fields, element, owner);
         }
@@ -111,8 +111,8 @@ internal sealed class ElementTable<T>(string path, string meaning)
     /// (empty if there is none).</returns>
     public (T Element, string Problem) Import(T element, string owner, ImportedNames names)
     {
-        var problem = _keys.FirstOrDefault(key => key.Refusal.Length > 0 && key.IsSet(element))?.Refusal ?? "";
-        foreach (var key in _keys.Where(key => !key.IsOld && key.IsSet(element)))
+        var problem = _keys.FirstOrDefault(key => key.ImportError.Length > 0 && key.IsSet(element))?.ImportError ?? "";
+        foreach (var key in _keys.Where(key => !key.IsLegacy && key.IsSet(element)))
         {
             (element, var found) = key.Import(element, owner, names);
             problem = problem.Length > 0 ? problem : found;

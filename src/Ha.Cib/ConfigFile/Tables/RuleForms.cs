@@ -47,13 +47,13 @@ internal sealed class RulesForm(string child, string single = "") : ValueForm<Va
 
     public override (ValueList<Rule> Value, string Problem) Import(
         ValueList<Rule> value, string owner, ImportedNames names) =>
-        value.All(ImportedRules.IsSayable)
-            ? (value.Select(ImportedRules.Sayable).ToValueList(), "")
+        value.All(ImportedRules.IsSupported)
+            ? (value.Select(ImportedRules.Normalize).ToValueList(), "")
             : (default, "its rule cannot be said");
 }
 
 /// <summary>The value form for a rule's boolean-op. The value is true for "or" and false for "and".</summary>
-internal sealed class JoinForm : ValueForm<bool>
+internal sealed class BooleanOpForm : ValueForm<bool>
 {
     public override ValueKind Kind => ValueKind.Word;
 
@@ -93,7 +93,7 @@ internal sealed class ComparisonForm() : WordForm(All)
 }
 
 /// <summary>The value form for a duration, which is validated but stored as written.</summary>
-internal sealed class LengthForm : TextForm
+internal sealed class DurationForm : TextForm
 {
     public override ValueKind Kind => ValueKind.Duration;
 
@@ -130,7 +130,7 @@ internal sealed class UnitsForm(string child, string suffix, SchemaSection units
             new TreeFields(), (all, pair) => all.Text(pair.Key, pair.Value)));
 
     public override ValueMap<string>? Read(CibScope scope, CibElement element, string name) =>
-        (element.Child(child) is { } written ? scope.Resolve(written) : null)?.AttributesBut("id");
+        (element.Child(child) is { } written ? scope.Resolve(written) : null)?.AttributesExcept("id");
 
     public override void Write(CibOutput output, string name, ValueMap<string>? value, string owner)
     {

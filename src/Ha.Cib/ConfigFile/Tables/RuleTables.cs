@@ -11,21 +11,21 @@ internal static class RuleTables
     /// <summary>The keys of a rule. Its expressions are read and written separately.</summary>
     public static ElementTable<Rule> Rule { get; } =
         new ElementTable<Rule>("rule", "When or where something holds")
-            .Also("id", "Its id")
-            .Key("boolean-op", new JoinForm(), "Whether all expressions must hold, or one",
+            .SchemaOnly("id", "Its id")
+            .Key("boolean-op", new BooleanOpForm(), "Whether all expressions must hold, or one",
                 one => one.IsOr, (one, isOr) => one with { IsOr = isOr }, "and")
             .Key("score", new ScoreForm(), "Score that it gives, in a location constraint",
                 one => one.Score, (one, score) => one with { Score = score })
             .Key("score-attribute", s_text, "Or the node attribute that holds the score",
                 one => one.ScoreAttribute, (one, name) => one with { ScoreAttribute = name })
             .Key("role", new RoleForm(), "For this role only", one => one.Role, (one, role) => one with { Role = role })
-            .Also("expressions", "Tests of attributes, dates, agents or operations, and rules; must be there",
+            .SchemaOnly("expressions", "Tests of attributes, dates, agents or operations, and rules; must be there",
                 ValueKind.List);
 
     /// <summary>The keys of a node attribute expression.</summary>
     public static ElementTable<AttributeExpression> AttributeTest { get; } =
         new ElementTable<AttributeExpression>("expressions[] with attribute", "A test of a node attribute")
-            .Also("id", "Its id")
+            .SchemaOnly("id", "Its id")
             .Key("attribute", new RequiredForm("write the name of a node attribute"),
                 "The attribute: any name, #uname, #kind, ...",
                 one => one.Attribute, (one, name) => one with { Attribute = name ?? "" })
@@ -57,7 +57,7 @@ internal static class RuleTables
     /// <summary>The keys of a date expression.</summary>
     public static ElementTable<DateExpression> DateTest { get; } =
         new ElementTable<DateExpression>("expressions[] with start, end or date-spec", "A test of the time")
-            .Also("id", "Its id")
+            .SchemaOnly("id", "Its id")
             .Key("operation", new WordForm(["gt", "lt", "in_range", "date_spec"]),
                 "The comparison; follows from the other keys",
                 one => one.Operation, (one, operation) => one with { Operation = operation ?? "" })
@@ -71,7 +71,7 @@ internal static class RuleTables
     /// <summary>The keys of a resource expression, which matches a resource's agent.</summary>
     public static ElementTable<ResourceExpression> AgentTest { get; } =
         new ElementTable<ResourceExpression>("expressions[] with class, provider or type", "A test of the agent")
-            .Also("id", "Its id")
+            .SchemaOnly("id", "Its id")
             .Key("class", s_text, "ocf, systemd, ...", one => one.Class, (one, name) => one with { Class = name })
             .Key("provider", s_text, "heartbeat, ...",
                 one => one.Provider, (one, name) => one with { Provider = name })
@@ -80,10 +80,10 @@ internal static class RuleTables
     /// <summary>The keys of an operation expression.</summary>
     public static ElementTable<OperationExpression> OperationTest { get; } =
         new ElementTable<OperationExpression>("expressions[] with name", "A test of the operation")
-            .Also("id", "Its id")
+            .SchemaOnly("id", "Its id")
             .Key("name", new RequiredForm("write the name of an operation"), "start, monitor, ...",
                 one => one.Name, (one, name) => one with { Name = name ?? "" })
-            .Key("interval", new LengthForm(), "Its interval",
+            .Key("interval", new DurationForm(), "Its interval",
                 one => one.Interval, (one, interval) => one with { Interval = interval });
 
     /// <summary>The schemas of rules and all expressions, for reference.conf.</summary>

@@ -148,7 +148,7 @@ internal sealed class FlagForm : ValueForm<bool?>
 
     public override void Write(TreeFields fields, string name, bool? value, string owner) => fields.Flag(name, value);
 
-    public override bool? Read(CibScope scope, CibElement element, string name) => scope.Truth(element, name);
+    public override bool? Read(CibScope scope, CibElement element, string name) => scope.Boolean(element, name);
 
     public override void Write(CibOutput output, string name, bool? value, string owner) => output.Flag(name, value);
 }

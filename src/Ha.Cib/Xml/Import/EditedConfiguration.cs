@@ -24,7 +24,7 @@ public static class EditedConfiguration
     public static (Configuration? Configuration, string Problem) Of(
         Configuration present, Configuration edited, Func<string, string, int?> placeOf)
     {
-        if (Doubled(edited) is { } id)
+        if (FindDuplicateId(edited) is { } id)
         {
             return (null, $"the id '{id}' is used twice");
         }
@@ -61,7 +61,7 @@ public static class EditedConfiguration
     /// <paramref name="present"/>. The user who applies a configuration file does not know about these, such as DRBD's
     /// constraint against promoting outdated data. A constraint is dropped if the new configuration has the same ID or
     /// lacks the resource.</summary>
-    public static Configuration WithMade(Configuration present, Configuration next)
+    public static Configuration WithCibadminConstraints(Configuration present, Configuration next)
     {
         var made = present.Constraints.Where(one => one.Origin.File == Source
             && next.Constraints.All(other => other.Id != one.Id)).ToList();
@@ -77,11 +77,11 @@ public static class EditedConfiguration
 
     /// <summary>True if the configuration has constraints created with cibadmin, or has a DRBD resource, whose handlers
     /// can create one at any time.</summary>
-    public static bool IsAtWork(Configuration present) =>
+    public static bool UsesCibadmin(Configuration present) =>
         present.Constraints.Any(one => one.Origin.File == Source)
         || present.Resources.SelectMany(ResourceTree.Of).Any(one => one is Primitive { Agent.Type: "drbd" });
 
-    private static string? Doubled(Configuration edited) =>
+    private static string? FindDuplicateId(Configuration edited) =>
         edited.Constraints.Select(one => one.Id)
             .Concat(edited.Resources.SelectMany(ResourceTree.Of).Select(one => one.Id))
             .Concat(edited.Templates.Select(one => one.Id))

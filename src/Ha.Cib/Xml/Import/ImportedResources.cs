@@ -66,7 +66,7 @@ internal static class ImportedResources
                 devices.AddRange(members.Where(member => member.IsFencingDevice));
                 NoteDevices(group, members, notes);
                 members.RemoveAll(member => member.IsFencingDevice);
-                NoteUnsaid(group, notes);
+                NoteDroppedSettings(group, notes);
                 notes.AddIf(members.Count == 0, "HA4111", group.Origin,
                     $"group '{group.Id}' is left out: nothing is in it");
                 return members.Count == 0 ? null : group with
@@ -104,7 +104,7 @@ internal static class ImportedResources
             return null;
         }
 
-        NoteUnsaid(clone, notes);
+        NoteDroppedSettings(clone, notes);
         var meta = MetaOf(clone, notes);
         if (clone.IsLegacyPromotable && !meta.Any(set => set.Values.Any(pair => pair.Name == "promotable")))
         {
@@ -134,7 +134,7 @@ internal static class ImportedResources
         }
     }
 
-    private static void NoteUnsaid(Resource collective, ImportNotes notes)
+    private static void NoteDroppedSettings(Resource collective, ImportNotes notes)
     {
         notes.AddIf(!collective.Parameters.IsEmpty, "HA4114", collective.Origin,
             $"parameters of '{collective.Id}' are left out: write them into its members");

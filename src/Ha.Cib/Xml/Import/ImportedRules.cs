@@ -7,12 +7,12 @@ namespace Ha.InformationBase.Xml.Import;
 internal static class ImportedRules
 {
     /// <summary>True if a configuration file can express the rule.</summary>
-    public static bool IsSayable(Rule rule) => !rule.Expressions.IsEmpty
+    public static bool IsSupported(Rule rule) => !rule.Expressions.IsEmpty
         && (rule.Score is null || Score.TryParse(rule.Score, out _))
         && (rule.Role is null || RoleForm.Of(rule.Role) is not null)
         && rule.Expressions.All(expression => expression switch
         {
-            Rule inner => IsSayable(inner),
+            Rule inner => IsSupported(inner),
             AttributeExpression one => ImportedValues.WordOf(one.Operation, ComparisonForm.All) is not null
                 && (one.Value is not null || one.Operation.EndsWith("defined", StringComparison.OrdinalIgnoreCase)),
             DateExpression one => one.Start is not null || one.End is not null || one.Specification is not null,
@@ -21,12 +21,12 @@ internal static class ImportedRules
         });
 
     /// <summary>Returns the rule with its keywords, roles and intervals in canonical form.</summary>
-    public static Rule Sayable(Rule rule) => rule with
+    public static Rule Normalize(Rule rule) => rule with
     {
         Role = rule.Role is null ? null : RoleForm.Of(rule.Role),
         Expressions = rule.Expressions.Select(expression => expression switch
         {
-            Rule inner => Sayable(inner),
+            Rule inner => Normalize(inner),
             AttributeExpression one => one with
             {
                 Operation = one.Operation.ToLowerInvariant(),

@@ -22,7 +22,7 @@ internal static class ImportedValues
         var kept = new List<AttributeSet>();
         foreach (var set in sets)
         {
-            if (set.Rule is { } rule && !ImportedRules.IsSayable(rule))
+            if (set.Rule is { } rule && !ImportedRules.IsSupported(rule))
             {
                 notes.Add("HA4105", set.Origin, $"{owner}: '{set.Id}' is left out: its rule cannot be said");
                 continue;
@@ -42,7 +42,7 @@ internal static class ImportedValues
                 kept.Add(set with
                 {
                     Id = isPlain ? plainId : set.Id == plainId ? $"{set.Id}-{kept.Count}" : set.Id,
-                    Rule = set.Rule is null ? null : ImportedRules.Sayable(set.Rule),
+                    Rule = set.Rule is null ? null : ImportedRules.Normalize(set.Rule),
                     Values = values.ToValueList(),
                 });
             }
@@ -88,7 +88,7 @@ internal static class ImportedValues
 
         var definition = catalog.FirstOrDefault(known => known.Name == pair.Name || known.Alias == pair.Name);
         if (definition is null && ReferenceEquals(catalog, PropertyCatalog.Cluster)
-            && PropertyCatalog.IsOfAgent(pair.Name))
+            && PropertyCatalog.IsAgentProperty(pair.Name))
         {
             values.Add(pair);
         }

@@ -32,8 +32,8 @@ internal static class ChangeCommands
             var node = parsed.GetValue(to);
             return ChangeRun.Submit(
                 parsed, flags, cancel, named: [resource],
-                cib => CibNames.UnknownResource(cib, resource)
-                    ?? (node is null ? null : CibNames.UnknownNode(cib, node)),
+                cib => NameLookup.UnknownResource(cib, resource)
+                    ?? (node is null ? null : NameLookup.UnknownNode(cib, node)),
                 (reason, now) => new CibChange.RequestMove(resource, node, reason, now));
         });
         return command;
@@ -50,7 +50,7 @@ internal static class ChangeCommands
             var resource = parsed.GetRequiredValue(name);
             return ChangeRun.Submit(
                 parsed, flags, cancel, named: [resource],
-                cib => CibNames.UnknownResource(cib, resource),
+                cib => NameLookup.UnknownResource(cib, resource),
                 (reason, _) => new CibChange.SetMeta(resource, "target-role", role, reason));
         });
         return command;
@@ -70,20 +70,20 @@ internal static class ChangeCommands
             var on = parsed.GetValue(node);
             return ChangeRun.Submit(
                 parsed, flags, cancel, named: resource is null ? [] : [resource],
-                cib => (resource is null ? null : CibNames.UnknownResource(cib, resource))
-                    ?? (on is null ? null : CibNames.UnknownNode(cib, on)),
+                cib => (resource is null ? null : NameLookup.UnknownResource(cib, resource))
+                    ?? (on is null ? null : NameLookup.UnknownNode(cib, on)),
                 (reason, _) => new CibChange.Cleanup(resource, on, reason));
         });
         return command;
     }
 
-    private static Command Pause() => HandsOff(
+    private static Command Pause() => Maintenance(
         "pause", "Hands off: nothing is started, stopped or monitored until resume; of one resource, or of all", "true");
 
-    private static Command Resume() => HandsOff("resume", "The end of pause", null);
+    private static Command Resume() => Maintenance("resume", "The end of pause", null);
 
     // Builds a command that enters or leaves maintenance mode, for the whole cluster or one resource.
-    private static Command HandsOff(string verb, string text, string? value)
+    private static Command Maintenance(string verb, string text, string? value)
     {
         var name = Arguments.Name("resource", "One resource alone (default: the whole cluster)");
         name.Arity = ArgumentArity.ZeroOrOne;
@@ -95,7 +95,7 @@ internal static class ChangeCommands
             var resource = parsed.GetValue(name);
             return ChangeRun.Submit(
                 parsed, flags, cancel, named: resource is null ? [] : [resource],
-                cib => resource is null ? null : CibNames.UnknownResource(cib, resource),
+                cib => resource is null ? null : NameLookup.UnknownResource(cib, resource),
                 (reason, _) => resource is null
                     ? new CibChange.SetProperty("maintenance-mode", value, reason)
                     : new CibChange.SetMeta(resource, "maintenance", value, reason));

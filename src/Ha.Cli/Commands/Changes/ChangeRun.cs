@@ -29,9 +29,9 @@ internal static class ChangeRun
         ParseResult parsed, ChangeFlags flags, CancellationToken cancel, IReadOnlyList<string>? named,
         Func<Cib, string?> check, Func<string, long, CibChange> make, Invocation? @as = null, bool mustWait = false)
     {
-        if (parsed.InvocationConfiguration is CaughtChange caught)
+        if (parsed.InvocationConfiguration is ChangeInterceptor caught)
         {
-            caught.Take(parsed, flags, named, check, make);
+            caught.Intercept(parsed, flags, named, check, make);
             return ExitCode.Ok;
         }
 
@@ -61,7 +61,7 @@ internal static class ChangeRun
         Invocation call, NodeClient client, ParseResult parsed, ChangeFlags flags, CibReply state, Cib cib,
         CibChange change, IReadOnlyList<string>? named, long now, CancellationToken cancel, bool mustWait = false)
     {
-        if (NoMajority(state, change) is { } alone)
+        if (NoQuorumError(state, change) is { } alone)
         {
             return call.Fail(ExitCode.NoQuorum, alone);
         }
@@ -117,7 +117,7 @@ internal static class ChangeRun
             call.Out.WriteLine($"ok: {PlainText.Line(reply.Text)}");
         }
 
-        var error = wait is { } limit ? await Follow(call, reply.Index, limit, cancel) : null;
+        var error = wait is { } limit ? await WaitUntilIdle(call, reply.Index, limit, cancel) : null;
         if (call.Json)
         {
             call.Print(
@@ -141,19 +141,19 @@ internal static class ChangeRun
         _ => ExitCode.Failed,
     };
 
-    private static string? NoMajority(CibReply state, CibChange change) =>
+    private static string? NoQuorumError(CibReply state, CibChange change) =>
         state.Active || state.Quorate || change is CibChange.ConfirmOff
             ? null
             : $"{state.Node} cannot change anything: {state.Reason}; look here and on the other nodes: ha status";
 
     private static string Named(Cib cib, string id)
     {
-        var origin = CibNames.AllResources(cib.Configuration).FirstOrDefault(resource => resource.Id == id)?.Origin;
+        var origin = NameLookup.AllResources(cib.Configuration).FirstOrDefault(resource => resource.Id == id)?.Origin;
         return origin is { File.Length: > 0 } ? $"{id} ({origin})" : id;
     }
 
     // Returns null once the cluster is idle, or an error such as a timeout.
-    private static async Task<ErrorReply?> Follow(
+    private static async Task<ErrorReply?> WaitUntilIdle(
         Invocation call, long index, TimeSpan wait, CancellationToken cancel)
     {
         using var client = call.ConnectForWait();

@@ -34,7 +34,7 @@ internal static class NodeCommands
             var node = parsed.GetRequiredValue(name);
             return ChangeRun.Submit(
                 parsed, flags, cancel, named: null,
-                cib => CibNames.UnknownNode(cib, node),
+                cib => NameLookup.UnknownNode(cib, node),
                 (reason, _) => new CibChange.SetAttribute(node, attribute, value, IsPermanent: true, reason));
         });
         return command;
@@ -53,7 +53,7 @@ internal static class NodeCommands
             var value = parsed.GetValue(off) ? null : "true";
             return ChangeRun.Submit(
                 parsed, flags, cancel, named: null,
-                cib => CibNames.UnknownNode(cib, node),
+                cib => NameLookup.UnknownNode(cib, node),
                 (reason, _) => new CibChange.SetAttribute(node, "maintenance", value, IsPermanent: true, reason));
         });
         return command;
@@ -73,7 +73,7 @@ internal static class NodeCommands
             return Confirm(parsed, flags, $"{action} {node}: everything on it ends at once")
                 ?? ChangeRun.Submit(
                     parsed, flags, cancel, named: null,
-                    cib => CibNames.UnknownNode(cib, node),
+                    cib => NameLookup.UnknownNode(cib, node),
                     (reason, now) => new CibChange.RequestFencing(new FencingRecord
                     {
                         Id = string.Create(CultureInfo.InvariantCulture, $"person-{node}-{now}"),
@@ -103,7 +103,7 @@ internal static class NodeCommands
             return Confirm(parsed, flags, $"you vouch that {node} is off")
                 ?? ChangeRun.Submit(
                     parsed, flags, cancel, named: null,
-                    cib => CibNames.UnknownNode(cib, node),
+                    cib => NameLookup.UnknownNode(cib, node),
                     (reason, now) => new CibChange.ConfirmOff(node, Environment.UserName, reason, now));
         });
         return command;

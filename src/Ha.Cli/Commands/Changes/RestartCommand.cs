@@ -30,7 +30,7 @@ internal static class RestartCommand
         await using var first = new StringWriter();
         var code = await ChangeRun.Submit(
             parsed, flags, cancel, named: [resource],
-            cib => CibNames.UnknownResource(cib, resource) ?? Find(cib, resource, out before),
+            cib => NameLookup.UnknownResource(cib, resource) ?? ReadTargetRole(cib, resource, out before),
             (reason, _) =>
             {
                 isSent = !parsed.GetValue(flags.DryRun);
@@ -53,9 +53,9 @@ internal static class RestartCommand
 
     // Finds the runtime override of target-role, to be restored afterward. Returns an error if the resource is
     // disabled, since there is then nothing to restart.
-    private static string? Find(Cib cib, string resource, out string? before)
+    private static string? ReadTargetRole(Cib cib, string resource, out string? before)
     {
-        var sets = CibNames.AllResources(cib.Configuration).First(
+        var sets = NameLookup.AllResources(cib.Configuration).First(
             one => one.Id == InstanceId.ResourceOf(resource)).Meta;
         var roles = sets
             .SelectMany(set => set.Values.Where(pair => pair.Name == Role).Select(pair => (set.Id, pair.Value)))

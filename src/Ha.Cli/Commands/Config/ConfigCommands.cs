@@ -69,13 +69,13 @@ internal static class ConfigCommands
         call.PrintDocument(reply, ConfigJson.Default.ImportReply, item => output is null ? item.Text : "");
         if (!call.Json)
         {
-            Tell(call, path, output, reply);
+            PrintImportNotes(call, path, output, reply);
         }
 
         return reply.Problems.Length > 0 ? ExitCode.BadConfiguration : ExitCode.Ok;
     }
 
-    private static void Tell(Invocation call, string path, string? output, ImportReply reply)
+    private static void PrintImportNotes(Invocation call, string path, string? output, ImportReply reply)
     {
         foreach (var line in reply.Notes.Concat(reply.Problems))
         {
@@ -156,7 +156,7 @@ internal static class ConfigCommands
         }
 
         var full = Path.GetFullPath(path);
-        var folder = new FolderHoconFiles(Path.GetDirectoryName(full)!);
+        var folder = new DirectoryHoconFiles(Path.GetDirectoryName(full)!);
         var read = ClusterFileReader.Read(
             [(Path.GetFileName(full), bytes)], folder, agents: call.Root.Agents.FileRules);
         if (read.Configuration is { } configuration)

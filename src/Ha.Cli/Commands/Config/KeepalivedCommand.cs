@@ -46,7 +46,7 @@ internal static class KeepalivedCommand
 
         var folder = Path.GetDirectoryName(Path.GetFullPath(path)) ?? "/";
         var source = new KeepalivedSource(configId ?? node.Split('.')[0], folder, Included);
-        var result = KeepalivedImport.Of(MarkedText.Of(bytes), node, source);
+        var result = KeepalivedImport.Of(BomText.Of(bytes), node, source);
         if (result.Text.Length == 0)
         {
             return call.Fail(ExitCode.BadData, $"{path}:{string.Join($"\n{path}:", result.Problems)}");
@@ -87,11 +87,11 @@ internal static class KeepalivedCommand
         string[] Files() => Directory.Exists(place) ? Directory.GetFiles(place, Path.GetFileName(path)) : [];
         try
         {
-            return TimedLook.Try(path, Files, out var files)
+            return StatWithTimeout.Try(path, Files, out var files)
                 ? [
                     .. files.Order(StringComparer.Ordinal)
                         .Select(file => (place, RegularFile.Read(file, HoconDocument.MaxBytes, out var read).Length == 0
-                            ? MarkedText.Of(read!.Bytes) : null)),
+                            ? BomText.Of(read!.Bytes) : null)),
                 ]
                 : [(place, null)];
         }

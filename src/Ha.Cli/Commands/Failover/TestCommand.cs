@@ -81,7 +81,7 @@ internal static class TestCommand
                 SettleTimeout = Arguments.Duration(parsed.GetValue(settle)) ?? s_default.SettleTimeout,
             };
             var breaking = parsed.GetValue(run) is { } text
-                ? new Breaking(
+                ? new FaultInjection(
                     text, Arguments.Duration(parsed.GetValue(after)) ?? plan.Length / 3,
                     Arguments.Duration(parsed.GetValue(then)))
                 : null;
@@ -109,7 +109,8 @@ internal static class TestCommand
     }
 
     private static async Task<int> Run(
-        Invocation call, WorkloadKind kind, WorkloadPlan plan, Breaking? breaking, bool keep, CancellationToken cancel)
+        Invocation call, WorkloadKind kind, WorkloadPlan plan, FaultInjection? breaking, bool keep,
+        CancellationToken cancel)
     {
         int? exitCode = null;
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -117,7 +118,7 @@ internal static class TestCommand
         {
             if (breaking is not null)
             {
-                exitCode = await Break(call, breaking, end);
+                exitCode = await InjectFault(call, breaking, end);
                 if (breaking.Then is { } rest)
                 {
                     enough.CancelAfter(rest);
@@ -161,7 +162,7 @@ internal static class TestCommand
     }
 
     // Runs the --run command with its stdout redirected to stderr, so that stdout contains only the report.
-    private static async Task<int?> Break(Invocation call, Breaking breaking, CancellationToken end)
+    private static async Task<int?> InjectFault(Invocation call, FaultInjection breaking, CancellationToken end)
     {
         try
         {
@@ -180,5 +181,5 @@ internal static class TestCommand
 
     /// <summary>The shell command that injects a fault, its delay after the clients start, and how long the clients
     /// continue afterward.</summary>
-    private sealed record Breaking(string Run, TimeSpan After, TimeSpan? Then);
+    private sealed record FaultInjection(string Run, TimeSpan After, TimeSpan? Then);
 }

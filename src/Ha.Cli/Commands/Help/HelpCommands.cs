@@ -75,7 +75,7 @@ internal static class HelpCommands
                 if (found.Subcommands.FirstOrDefault(sub => sub.Name == word) is not { } next)
                 {
                     return call.Fail(
-                        ExitCode.Usage, string.Join('\n', Mistakes.Of(CommandRunner.Parse(root, [.. path]))));
+                        ExitCode.Usage, string.Join('\n', UsageErrors.Of(CommandRunner.Parse(root, [.. path]))));
                 }
 
                 found = next;
@@ -111,7 +111,7 @@ internal static class HelpCommands
     {
         Command = command is RootCommand ? "ha" : command.Name,
         Description = command.Description ?? "",
-        Usage = Mistakes.Usage(command),
+        Usage = UsageErrors.Usage(command),
         Options = [.. command.Options.Where(option => !option.Hidden).Select(option => option.Name)],
         Commands = [.. command.Subcommands.Where(sub => !sub.Hidden).Select(Describe)],
     };

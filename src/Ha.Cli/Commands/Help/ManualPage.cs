@@ -27,7 +27,7 @@ internal static class ManualPage
         var isRoot = command is RootCommand;
         var name = isRoot ? "ha" : $"ha-{command.Name}";
         text.Append(CultureInfo.InvariantCulture, $".TH {name.ToUpperInvariant().Replace("-", "\\-", StringComparison.Ordinal)} 8 \"\" HaCluster\n");
-        text.Append(CultureInfo.InvariantCulture, $".SH NAME\n{Safe(name)} \\- {Safe(command.Description ?? "")}\n");
+        text.Append(CultureInfo.InvariantCulture, $".SH NAME\n{Escape(name)} \\- {Escape(command.Description ?? "")}\n");
         text.Append(CultureInfo.InvariantCulture, $".SH SYNOPSIS\n{Bold(Synopsis(command))}\n");
         if (command.Subcommands.Any(sub => !sub.Hidden))
         {
@@ -44,7 +44,7 @@ internal static class ManualPage
                 Item(text, path, what);
             }
 
-            text.Append(CultureInfo.InvariantCulture, $".SH EXIT STATUS\n{Safe(Codes)}\n");
+            text.Append(CultureInfo.InvariantCulture, $".SH EXIT STATUS\n{Escape(Codes)}\n");
         }
 
         var others = isRoot ? command.Subcommands.Where(sub => !sub.Hidden).Select(sub => $"ha-{sub.Name}") : ["ha"];
@@ -83,15 +83,15 @@ internal static class ManualPage
     }
 
     private static string Synopsis(Command command) =>
-        Mistakes.Usage(command).Split("    more: ")[0];
+        UsageErrors.Usage(command).Split("    more: ")[0];
 
     private static void Item(StringBuilder text, string what, string meaning) =>
-        text.Append(CultureInfo.InvariantCulture, $".TP\n{Bold(what)}\n{Safe(meaning)}\n");
+        text.Append(CultureInfo.InvariantCulture, $".TP\n{Bold(what)}\n{Escape(meaning)}\n");
 
-    private static string Bold(string text) => $"\\fB{Safe(text)}\\fR";
+    private static string Bold(string text) => $"\\fB{Escape(text)}\\fR";
 
     // Escapes text for roff, which treats a line starting with a dot or an apostrophe as a request.
-    private static string Safe(string text)
+    private static string Escape(string text)
     {
         var safe = text.Replace("\\", "\\e", StringComparison.Ordinal).Replace("-", "\\-", StringComparison.Ordinal)
             .Replace('\n', ' ');

@@ -150,9 +150,9 @@ internal static class QueryCommands
             var isFollowing = parsed.GetValue(follow);
             using var client = isFollowing ? call.ConnectForWait() : call.Connect();
             var filter = string.Concat(
-                Part("node", parsed.GetValue(node)), Part("resource", parsed.GetValue(resource)),
-                Part("kind", parsed.GetValue(kind)), Part("transition", parsed.GetValue(transition)),
-                Part("sinceMs", Arguments.Duration(parsed.GetValue(since)) is { } span ? Number(span) : null));
+                QueryParameter("node", parsed.GetValue(node)), QueryParameter("resource", parsed.GetValue(resource)),
+                QueryParameter("kind", parsed.GetValue(kind)), QueryParameter("transition", parsed.GetValue(transition)),
+                QueryParameter("sinceMs", Arguments.Duration(parsed.GetValue(since)) is { } span ? Number(span) : null));
             long last = 0;
             var wait = false;
             do
@@ -200,7 +200,7 @@ internal static class QueryCommands
         }
     }
 
-    private static string Part(string name, string? value) =>
+    private static string QueryParameter(string name, string? value) =>
         value is null ? "" : $"&{name}={Uri.EscapeDataString(value)}";
 
     private static string Number(TimeSpan span) =>

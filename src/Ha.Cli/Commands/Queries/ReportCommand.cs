@@ -13,13 +13,13 @@ namespace Ha.Cli.Commands.Queries;
 /// <summary>The <c>ha report</c> command: creates a support bundle for this host, with secrets removed.</summary>
 internal static class ReportCommand
 {
-    private const int MostTextBytes = 64 * 1024 * 1024;
-    private const string LeftOut = "[a line with a secret is left out]";
+    private const int MaxOutputBytes = 64 * 1024 * 1024;
+    private const string RedactedLine = "[a line with a secret is left out]";
 
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan s_commandTimeout = TimeSpan.FromSeconds(20);
 
     // The ha commands whose output is collected, each with its file name in the bundle.
-    private static readonly (string File, string Words)[] s_own =
+    private static readonly (string File, string Words)[] s_haCommands =
     [
         ("version.txt", "version"),
         ("status.txt", "status"),
@@ -30,7 +30,7 @@ internal static class ReportCommand
         ("check.txt", "check --node"),
     ];
 
-    private static readonly (string File, string Words)[] s_host =
+    private static readonly (string File, string Words)[] s_hostCommands =
     [
         ("journal.txt", "journalctl -u ha -u ha-vrrp -u corosync -n 50000 --no-pager -o short-iso-precise"),
         ("system.txt", "uname -a"),
@@ -60,16 +60,16 @@ internal static class ReportCommand
             var call = CommandRoot.InvocationOf(parsed);
             var path = parsed.GetValue(file) ?? $"ha-report-{Environment.MachineName}.tar.gz";
             var parts = new SortedDictionary<string, StringBuilder>(StringComparer.Ordinal);
-            foreach (var (name, words) in s_own)
+            foreach (var (name, words) in s_haCommands)
             {
                 using var text = new StringWriter();
                 await runCommand([.. words.Split(' '), "--socket", call.Socket, "--no-color"], text, text);
                 Add(parts, name, text.ToString());
             }
 
-            foreach (var (name, words) in s_host)
+            foreach (var (name, words) in s_hostCommands)
             {
-                var heading = s_host.Count(part => part.File == name) > 1 ? $"$ {words}\n" : "";
+                var heading = s_hostCommands.Count(part => part.File == name) > 1 ? $"$ {words}\n" : "";
                 Add(parts, name, heading + await Output(words.Split(' '), cancel));
             }
 
@@ -98,7 +98,7 @@ internal static class ReportCommand
 
         foreach (var line in text.Split('\n'))
         {
-            part.Append(SecretNames.AreSetIn(line) ? LeftOut : line).Append('\n');
+            part.Append(SecretNames.AreSetIn(line) ? RedactedLine : line).Append('\n');
         }
     }
 
@@ -124,7 +124,7 @@ internal static class ReportCommand
     private static async Task<string> Output(string[] words, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(s_patience);
+        limit.CancelAfter(s_commandTimeout);
         try
         {
             using var process = Process.Start(new ProcessStartInfo(words[0], words[1..])
@@ -137,12 +137,12 @@ internal static class ReportCommand
                 var errors = process.StandardError.ReadToEndAsync(limit.Token);
                 var text = await process.StandardOutput.ReadToEndAsync(limit.Token);
                 text += await errors;
-                return text.Length > MostTextBytes ? text[^MostTextBytes..] : text;
+                return text.Length > MaxOutputBytes ? text[^MaxOutputBytes..] : text;
             }
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {
                 process.Kill();
-                return $"no end after {s_patience.TotalSeconds} s\n";
+                return $"no end after {s_commandTimeout.TotalSeconds} s\n";
             }
         }
         catch (Win32Exception e)

@@ -48,7 +48,7 @@ internal static class WhyCommand
     private static async Task<int> InCluster(Invocation call, ParseResult parsed, CancellationToken cancel)
     {
         var at = parsed.GetValue(s_at);
-        var moment = at is null ? null : PastMoment.Of(at, Clock());
+        var moment = at is null ? null : PastTimeParser.Parse(at, Clock());
         if (at is not null && moment is null)
         {
             return call.Fail(ExitCode.Usage, $"--at '{UserText.Printable(at)}' is no moment of the past; write one such as "
@@ -91,7 +91,7 @@ internal static class WhyCommand
         if (on is not null && !report.Nodes.Any(node => node.Name == on))
         {
             return call.Fail(
-                ExitCode.NoSuchObject, CibNames.Missing("node", on, [.. report.Nodes.Select(node => node.Name)]));
+                ExitCode.NoSuchObject, NameLookup.Missing("node", on, [.. report.Nodes.Select(node => node.Name)]));
         }
 
         var why = parsed.GetValue(s_promoted)
@@ -101,10 +101,10 @@ internal static class WhyCommand
         {
             return call.Fail(
                 ExitCode.NoSuchObject,
-                CibNames.Missing("resource or node", name, FileWhyView.Names(start.Cib, report)));
+                NameLookup.Missing("resource or node", name, FileWhyView.Names(start.Cib, report)));
         }
 
-        call.Print(WhyView.WithTurn(why, start.Cib, start.Now), ReplyJson.Default.WhyReply, WhyText.Of);
+        call.Print(WhyView.WithNextRuleChange(why, start.Cib, start.Now), ReplyJson.Default.WhyReply, WhyText.Of);
         return ExitCode.Ok;
     }
 }

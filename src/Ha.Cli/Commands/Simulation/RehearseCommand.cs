@@ -16,9 +16,9 @@ internal static class RehearseCommand
 {
     /// <summary>The environment variable that the daemon sets when it starts a simulation. The process then exits when
     /// stdin closes, so it cannot outlive the daemon, even after a crash.</summary>
-    public const string EndsWithInput = "HA_END_WITH_INPUT";
+    public const string ExitOnEofVariable = "HA_END_WITH_INPUT";
 
-    private const int MostRuns = 1_000_000;
+    private const int MaxRuns = 1_000_000;
 
     private static readonly Argument<string?> s_file = new("file")
     {
@@ -70,9 +70,9 @@ internal static class RehearseCommand
         s_runs.Validators.Add(result =>
         {
             if (result.Tokens is [{ Value: var text }, ..] && int.TryParse(text, out var runs)
-                && runs is < 1 or > MostRuns)
+                && runs is < 1 or > MaxRuns)
             {
-                result.AddError($"--runs is a number from 1 to {MostRuns}");
+                result.AddError($"--runs is a number from 1 to {MaxRuns}");
             }
         });
         s_seed.Validators.Add(result =>
@@ -103,11 +103,11 @@ internal static class RehearseCommand
         if (parsed.GetValue(s_file) is not { } path)
         {
             return seed is { } own
-                ? TellOwn(call, own, parsed.GetValue(s_lines))
+                ? ShowTestSeed(call, own, parsed.GetValue(s_lines))
                 : call.Fail(ExitCode.Usage, "name a file: ha rehearse /etc/ha/cluster.conf");
         }
 
-        if (Environment.GetEnvironmentVariable(EndsWithInput) == "1")
+        if (Environment.GetEnvironmentVariable(ExitOnEofVariable) == "1")
         {
             new Thread(() =>
             {
@@ -118,7 +118,7 @@ internal static class RehearseCommand
 
         if (seed is null)
         {
-            LongWork.Begin();
+            ThroughputMode.Enter();
         }
 
         var (code, subject) = Read(call, path, parsed);
@@ -128,7 +128,7 @@ internal static class RehearseCommand
         }
 
         return seed is { } one
-            ? Tell(call, subject, one, parsed.GetValue(s_lines))
+            ? ShowRun(call, subject, one, parsed.GetValue(s_lines))
             : Rehearse(call, path, subject, parsed, cancel);
     }
 
@@ -157,9 +157,9 @@ internal static class RehearseCommand
         return (subject.Hosts.Count, subject.Resources.Count) switch
         {
             (0, _) => (call.Fail(ExitCode.BadConfiguration, $"{path} names no node; there is nothing to rehearse"), null),
-            ( > RehearsalSubject.MostHosts, _) => (call.Fail(
+            ( > RehearsalSubject.MaxHosts, _) => (call.Fail(
                 ExitCode.BadConfiguration,
-                $"{path} has {subject.Hosts.Count} nodes; at most {RehearsalSubject.MostHosts} can be rehearsed"), null),
+                $"{path} has {subject.Hosts.Count} nodes; at most {RehearsalSubject.MaxHosts} can be rehearsed"), null),
             (_, 0) => (call.Fail(ExitCode.BadConfiguration, $"{path} has no resource that shall run; there is nothing to rehearse"), null),
             _ => (ExitCode.Ok, subject),
         };
@@ -193,7 +193,7 @@ internal static class RehearseCommand
             : ExitCode.Ok;
     }
 
-    private static int Tell(Invocation call, RehearsalSubject subject, int seed, int lines)
+    private static int ShowRun(Invocation call, RehearsalSubject subject, int seed, int lines)
     {
         var run = new RehearsalRun(subject, seed);
         var outcome = run.Run();
@@ -203,14 +203,14 @@ internal static class RehearseCommand
                 Seed = seed,
                 Fault = outcome.Schedule.Describe(),
                 Problem = outcome.Problem.Length > 0 ? outcome.Problem : string.Join("; ", outcome.Why),
-                Story = run.Story(lines),
+                Story = run.RenderTimeline(lines),
             },
             ReplyJson.Default.RehearsalRunReply, reply => RehearsalText.Render(reply, outcome));
         return outcome.Problem.Length > 0 ? ExitCode.Failed : ExitCode.Ok;
     }
 
     // Replays a seed of the project's own simulation tests, for reporting or debugging a failure that they found.
-    private static int TellOwn(Invocation call, int seed, int lines)
+    private static int ShowTestSeed(Invocation call, int seed, int lines)
     {
         var run = new SeedRun(seed).Run();
         if (run.Problem.Length > 0)

@@ -62,11 +62,11 @@ internal static class SimulateCommand
         events.AddTo(command);
         command.SetAction(parsed => parsed.GetValue(s_batch) is { } list
             ? Batch(CommandRoot.InvocationOf(parsed), list, parsed.GetValue(s_out), command, events)
-            : One(CommandRoot.InvocationOf(parsed), parsed, events));
+            : SimulateOne(CommandRoot.InvocationOf(parsed), parsed, events));
         root.Add(command);
     }
 
-    private static int One(Invocation call, ParseResult parsed, SimulateOptions events)
+    private static int SimulateOne(Invocation call, ParseResult parsed, SimulateOptions events)
     {
         if ((parsed.GetValue(s_cib) ?? parsed.GetValue(s_file)) is not { } path)
         {

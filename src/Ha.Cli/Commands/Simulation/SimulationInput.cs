@@ -11,7 +11,7 @@ namespace Ha.Cli.Commands.Simulation;
 /// file yields a first startup: all nodes have joined and no resource has been probed.</summary>
 internal sealed record SimulationInput(Cib Cib, IReadOnlyList<Diagnostic> Diagnostics)
 {
-    private const int MostPipedBytes = 256 << 20;
+    private const int MaxPipedBytes = 256 << 20;
 
     /// <summary>Reads either format, detected by the first non-blank character. Returns null on failure.</summary>
     /// <param name="path">The file.</param>
@@ -27,7 +27,7 @@ internal sealed record SimulationInput(Cib Cib, IReadOnlyList<Diagnostic> Diagno
             using var file = File.OpenRead(path);
             // A pipe can be read only once, so buffer it for format detection.
             using Stream stream = file.CanSeek
-                ? file : new MemoryStream(ClusterFileInput.Bounded(file, path, MostPipedBytes));
+                ? file : new MemoryStream(ClusterFileInput.ReadBounded(file, path, MaxPipedBytes));
             if (!IsXml(stream))
             {
                 if (!file.CanSeek)

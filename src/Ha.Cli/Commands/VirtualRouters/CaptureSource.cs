@@ -22,7 +22,7 @@ internal enum CaptureStep
 internal sealed class CaptureSource : IDisposable
 {
     private const int ReadTimeoutMs = 200;
-    private const int LongestFrame = 65_535;
+    private const int MaxFrameBytes = 65_535;
 
     private readonly PcapDevice _device;
 
@@ -89,7 +89,7 @@ internal sealed class CaptureSource : IDisposable
             device.Open(new DeviceConfiguration
             {
                 ReadTimeout = ReadTimeoutMs,
-                Snaplen = LongestFrame,
+                Snaplen = MaxFrameBytes,
                 Immediate = true,
             });
             if (filter.Length > 0)

@@ -37,8 +37,8 @@ internal static class VrrpDecodeCommand
         var (capture, why) = PacketCapture.Read(bytes);
         if (capture is null)
         {
-            return PacketCapture.IsNextGeneration(bytes)
-                ? DecodeNextGeneration(call, path, receiver, line) : call.Fail(ExitCode.BadData, $"{path} {why}");
+            return PacketCapture.IsPcapNg(bytes)
+                ? DecodePcapng(call, path, receiver, line) : call.Fail(ExitCode.BadData, $"{path} {why}");
         }
 
         foreach (var frame in capture.Frames)
@@ -50,7 +50,7 @@ internal static class VrrpDecodeCommand
     }
 
     // Wireshark and newer versions of tcpdump write pcapng, which is read through libpcap.
-    private static int DecodeNextGeneration(Invocation call, string path, VrrpReceiver? receiver, MemoryStream line)
+    private static int DecodePcapng(Invocation call, string path, VrrpReceiver? receiver, MemoryStream line)
     {
         using var source = CaptureSource.Read(path, "", out var error);
         if (source is null)
@@ -79,7 +79,7 @@ internal static class VrrpDecodeCommand
         {
             json.WriteStartObject();
             var message = CapturedFrameView.Write(json, at, frame, link, out var parts);
-            if (receiver is not null && parts.PayloadAt > 0 && (!message.IsEmpty || IsLaterPiece(parts)))
+            if (receiver is not null && parts.PayloadAt > 0 && (!message.IsEmpty || IsLaterVrrpFragment(parts)))
             {
                 receiver.Write(json, message, parts);
             }
@@ -90,7 +90,7 @@ internal static class VrrpDecodeCommand
         call.Out.WriteLine(Encoding.UTF8.GetString(line.GetBuffer(), 0, (int)line.Length));
     }
 
-    private static bool IsLaterPiece(in FrameParts parts) =>
+    private static bool IsLaterVrrpFragment(in FrameParts parts) =>
         parts.IsLaterFragment && parts.Protocol == VrrpCodec.Protocol;
 
     private static (byte[]? Bytes, string Error) Bytes(string path)

@@ -28,8 +28,8 @@ internal static class VrrpRunCommands
         vrrp.Add(Check());
         vrrp.Add(List());
         vrrp.Add(Show());
-        vrrp.Add(Order("yield", "Give the addresses up now, for a planned move: no time-out is waited for"));
-        vrrp.Add(Order("take", "Take the addresses now"));
+        vrrp.Add(RouterRequest("yield", "Give the addresses up now, for a planned move: no time-out is waited for"));
+        vrrp.Add(RouterRequest("take", "Take the addresses now"));
     }
 
     private static Option<string> Control() => new("--control")
@@ -107,7 +107,7 @@ internal static class VrrpRunCommands
     // No guard process is needed, because the cluster daemon supervises this one. If it is killed, its addresses expire
     // with their kernel lifetimes.
     private static Task<int> RunMember(Invocation call, string host, VrrpPlan plan, string control) =>
-        RunUntilAsked(call, () => new VrrpProcess(host, plan, control, new ConsoleLog(LogLevel.InfoLevel)));
+        RunUntilSignaled(call, () => new VrrpProcess(host, plan, control, new ConsoleLog(LogLevel.InfoLevel)));
 
     // Starts a second copy of this executable, which runs the VRRP protocol. This process remains as its guard.
     private static int Guard(Invocation call, VrrpPlan plan, string control, ConsoleLog log)
@@ -118,7 +118,7 @@ internal static class VrrpRunCommands
             var program = Environment.ProcessPath!;
             var isHost = Path.GetFileNameWithoutExtension(program) == "dotnet";
             using var guarded = new GuardedProcess(
-                plan, program, isHost ? words : words[1..], VrrpProcess.MemoryOf(control),
+                plan, program, isHost ? words : words[1..], VrrpProcess.SavedSettingsPath(control),
                 text => log.Write(LogLevel.WarningLevel, "guard", text));
             using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, context => End(context, guarded));
             using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, context => End(context, guarded));
@@ -141,8 +141,8 @@ internal static class VrrpRunCommands
     {
         try
         {
-            using var board = GuardBoard.Open(guard, plan);
-            return await RunUntilAsked(call, () =>
+            using var board = GuardSharedMemory.Open(guard, plan);
+            return await RunUntilSignaled(call, () =>
             {
                 var process = new VrrpProcess(host, plan, control, log, board);
                 board.WhenGuardEnds(process.Leave);
@@ -157,7 +157,7 @@ internal static class VrrpRunCommands
 
     // Signals are handled until shutdown completes. Ctrl-C reaches both this process and its guard, which then signals
     // this process again; an unhandled second signal would abort the clean shutdown.
-    private static async Task<int> RunUntilAsked(Invocation call, Func<VrrpProcess> begin)
+    private static async Task<int> RunUntilSignaled(Invocation call, Func<VrrpProcess> begin)
     {
         var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Take);
@@ -167,7 +167,7 @@ internal static class VrrpRunCommands
             await using var process = begin();
             _ = asked.Task.ContinueWith(_ => process.Leave(), TaskScheduler.Default);
             await process.Run();
-            return process.IsOutdated ? GuardChecks.StartAgain : ExitCode.Ok;
+            return process.IsOutdated ? GuardChecks.RestartExitCode : ExitCode.Ok;
         }
         catch (LinkException e)
         {
@@ -236,7 +236,7 @@ internal static class VrrpRunCommands
         command.SetAction(parsed =>
         {
             var call = CommandRoot.InvocationOf(parsed);
-            if (Ask(call, parsed.GetValue(control)!, out var code) is not { } reply)
+            if (QueryRouters(call, parsed.GetValue(control)!, out var code) is not { } reply)
             {
                 return code;
             }
@@ -255,7 +255,7 @@ internal static class VrrpRunCommands
         command.SetAction(parsed =>
         {
             var call = CommandRoot.InvocationOf(parsed);
-            if (Ask(call, parsed.GetValue(control)!, out var code) is not { } reply)
+            if (QueryRouters(call, parsed.GetValue(control)!, out var code) is not { } reply)
             {
                 return code;
             }
@@ -277,7 +277,7 @@ internal static class VrrpRunCommands
         return command;
     }
 
-    private static Command Order(string what, string description)
+    private static Command RouterRequest(string what, string description)
     {
         var control = Control();
         var router = new Argument<string>("router") { Description = "Which one" };
@@ -286,7 +286,7 @@ internal static class VrrpRunCommands
         {
             var call = CommandRoot.InvocationOf(parsed);
             var request = new VrrpRequest { Do = what, Router = parsed.GetValue(router)! };
-            if (Speak(call, parsed.GetValue(control)!, request, out var code) is not { } line)
+            if (SendRequest(call, parsed.GetValue(control)!, request, out var code) is not { } line)
             {
                 return code;
             }
@@ -297,12 +297,12 @@ internal static class VrrpRunCommands
         return command;
     }
 
-    private static VrrpReply? Ask(Invocation call, string control, out int code) =>
-        Speak(call, control, new VrrpRequest { Do = "show" }, out code) is { } line
+    private static VrrpReply? QueryRouters(Invocation call, string control, out int code) =>
+        SendRequest(call, control, new VrrpRequest { Do = "show" }, out code) is { } line
             ? JsonSerializer.Deserialize(line, VrrpJson.Default.VrrpReply)
             : null;
 
-    private static string? Speak(Invocation call, string control, VrrpRequest request, out int code)
+    private static string? SendRequest(Invocation call, string control, VrrpRequest request, out int code)
     {
         code = ExitCode.Ok;
         try

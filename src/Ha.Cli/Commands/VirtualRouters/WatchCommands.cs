@@ -28,7 +28,7 @@ internal static class WatchCommands
             var sightings = new RouterSightings();
             return Watch(
                 CommandRoot.InvocationOf(parsed), parsed.GetValue(device), parsed.GetValue(file), RouterFilter,
-                sightings.Take, sightings.Look, cancel);
+                sightings.OnFrame, sightings.CheckTimeouts, cancel);
         });
         return command;
     }
@@ -63,7 +63,8 @@ internal static class WatchCommands
 
             var sightings = new AddressSightings(only);
             return Watch(
-                call, parsed.GetValue(device), parsed.GetValue(file), AddressFilter, sightings.Take, sightings.Look,
+                call, parsed.GetValue(device), parsed.GetValue(file), AddressFilter, sightings.OnFrame,
+                sightings.CheckTimeouts,
                 cancel);
         });
         return new Command("arp", "Addresses on a link, as ARP and neighbour discovery show them") { watch };
@@ -111,10 +112,10 @@ internal static class WatchCommands
             switch (source.Next(out var frame))
             {
                 case CaptureStep.Frame:
-                    Tell(call, take(frame, source.Link, source.At));
+                    Print(call, take(frame, source.Link, source.At));
                     break;
                 case CaptureStep.Quiet:
-                    Tell(call, look(TimeProvider.System.GetUtcNow() - DateTimeOffset.UnixEpoch));
+                    Print(call, look(TimeProvider.System.GetUtcNow() - DateTimeOffset.UnixEpoch));
                     break;
                 default:
                     return;
@@ -122,7 +123,7 @@ internal static class WatchCommands
         }
     }
 
-    private static void Tell(Invocation call, IEnumerable<Sighting> sightings)
+    private static void Print(Invocation call, IEnumerable<Sighting> sightings)
     {
         foreach (var sighting in sightings)
         {

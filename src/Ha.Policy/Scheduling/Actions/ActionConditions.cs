@@ -49,7 +49,7 @@ internal static class ActionConditions
                 FencingRequests.Add(run, node, "stop is unrunnable", isDelayed: false);
             }
         }
-        else if (!action.IsOnCoordinator && node.IsPending && !GoesOn(run, resource, node))
+        else if (!action.IsOnCoordinator && node.IsPending && !KeepsRunning(run, resource, node))
         {
             Block(action, null, Cause.NodePending);
         }
@@ -66,7 +66,7 @@ internal static class ActionConditions
 
     // True if the node's daemon is restarting and the resource was running there with no operation in progress. The
     // resource then still counts as available to its dependents.
-    private static bool GoesOn(PolicyRun run, PolicyResource resource, PolicyNode node)
+    private static bool KeepsRunning(PolicyRun run, PolicyResource resource, PolicyNode node)
     {
         if (!run.IsLive || !node.IsInMaintenance)
         {

@@ -31,12 +31,12 @@ internal static class ActionMeta
             }
         }
 
-        var made = new OperationSettings(task, intervalMs, WorkOut(run, resource, task, intervalMs));
+        var made = new OperationSettings(task, intervalMs, Compute(run, resource, task, intervalMs));
         known.Add(made);
         return made;
     }
 
-    private static SortedDictionary<string, string> WorkOut(
+    private static SortedDictionary<string, string> Compute(
         PolicyRun run, PolicyResource resource, string task, int intervalMs)
     {
         var meta = new SortedDictionary<string, string>(StringComparer.Ordinal);

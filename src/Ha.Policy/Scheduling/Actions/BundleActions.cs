@@ -42,11 +42,11 @@ internal static class BundleActions
         ActionStages.CreateFor(run, child);
         if (child.IsPromotable)
         {
-            CloneActions.AddPoint(run, bundle, Tasks.Promote, isOptional: true, isRunnable: true);
-            CloneActions.AddPoint(run, bundle, Tasks.Promoted, isOptional: true, isRunnable: true).Priority =
+            CloneActions.AddPseudoAction(run, bundle, Tasks.Promote, isOptional: true, isRunnable: true);
+            CloneActions.AddPseudoAction(run, bundle, Tasks.Promoted, isOptional: true, isRunnable: true).Priority =
                 Scores.Infinity;
-            CloneActions.AddPoint(run, bundle, Tasks.Demote, isOptional: true, isRunnable: true);
-            CloneActions.AddPoint(run, bundle, Tasks.Demoted, isOptional: true, isRunnable: true).Priority =
+            CloneActions.AddPseudoAction(run, bundle, Tasks.Demote, isOptional: true, isRunnable: true);
+            CloneActions.AddPseudoAction(run, bundle, Tasks.Demoted, isOptional: true, isRunnable: true).Priority =
                 Scores.Infinity;
         }
     }

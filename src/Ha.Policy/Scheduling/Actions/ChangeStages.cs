@@ -45,14 +45,14 @@ internal static class ChangeStages
     {
         foreach (var (resource, node, entry) in run.DeferredChecks)
         {
-            CheckAndForgive(run, resource, node, entry);
+            CheckAndClearFailures(run, resource, node, entry);
         }
 
         FailureExpiry.CheckDeferred(run);
     }
 
     // Clears the fail count if the operation's definition has changed, so that the resource can be retried.
-    private static void CheckAndForgive(
+    private static void CheckAndClearFailures(
         PolicyRun run, PolicyResource resource, PolicyNode node, HistoryEntry entry)
     {
         if (CheckEntry(run, resource, node, entry)
@@ -136,13 +136,13 @@ internal static class ChangeStages
             else if (entry.Interval > TimeSpan.Zero
                 || entry.Operation is Tasks.Monitor or Tasks.Start or Tasks.Promote or Tasks.MigrateFrom)
             {
-                if (BundleNames.DependsOnPlace(run, resource))
+                if (BundleAddresses.DependsOnPlacement(run, resource))
                 {
                     run.DeferredChecks.Add((resource, node, entry));
                 }
                 else
                 {
-                    CheckAndForgive(run, resource, node, entry);
+                    CheckAndClearFailures(run, resource, node, entry);
                 }
             }
         }

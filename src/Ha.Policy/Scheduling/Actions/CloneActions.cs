@@ -38,18 +38,18 @@ internal static class CloneActions
 
         var isStarting = (movement & Movement.Starting) != 0;
         var isStopping = (movement & Movement.Stopping) != 0;
-        var start = AddPoint(run, owner, Tasks.Start, !isStarting, isRunnable: true);
-        var started = AddPoint(run, owner, Tasks.Started, !isStarting,
+        var start = AddPseudoAction(run, owner, Tasks.Start, !isStarting, isRunnable: true);
+        var started = AddPseudoAction(run, owner, Tasks.Started, !isStarting,
             isRunnable: (movement & (Movement.Active | Movement.Starting)) != 0);
         started.Priority = Scores.Infinity;
-        var stop = AddPoint(run, owner, Tasks.Stop, !isStopping, isRunnable: true);
-        var stopped = AddPoint(run, owner, Tasks.Stopped, !isStopping, isRunnable: true);
+        var stop = AddPseudoAction(run, owner, Tasks.Stop, !isStopping, isRunnable: true);
+        var stopped = AddPseudoAction(run, owner, Tasks.Stopped, !isStopping, isRunnable: true);
         stopped.Priority = Scores.Infinity;
         stop.IsMigratable = (movement & Movement.Restarting) == 0;
         Notifications.AddStartAndStop(run, owner, start, started, stop, stopped);
     }
 
-    public static PolicyAction AddPoint(
+    public static PolicyAction AddPseudoAction(
         PolicyRun run, PolicyResource owner, string task, bool isOptional, bool isRunnable) =>
         ActionTable.GetPseudo(run, owner, ActionTable.Key(owner.Id, task, 0), task, isOptional, isRunnable);
 
@@ -102,12 +102,12 @@ internal static class CloneActions
             FindChanges(instance, ref isPromoting, ref isDemoting);
         }
 
-        var promote = AddPoint(run, clone, Tasks.Promote, !isPromoting, isRunnable: true);
-        var promoted = AddPoint(run, clone, Tasks.Promoted, !isPromoting, isRunnable: true);
+        var promote = AddPseudoAction(run, clone, Tasks.Promote, !isPromoting, isRunnable: true);
+        var promoted = AddPseudoAction(run, clone, Tasks.Promoted, !isPromoting, isRunnable: true);
         promoted.Priority = Scores.Infinity;
         Notifications.AddPromote(run, clone, promote, promoted);
-        var demote = AddPoint(run, clone, Tasks.Demote, !isDemoting, isRunnable: true);
-        var demoted = AddPoint(run, clone, Tasks.Demoted, !isDemoting, isRunnable: true);
+        var demote = AddPseudoAction(run, clone, Tasks.Demote, !isDemoting, isRunnable: true);
+        var demoted = AddPseudoAction(run, clone, Tasks.Demoted, !isDemoting, isRunnable: true);
         demoted.Priority = Scores.Infinity;
         Notifications.AddDemote(run, clone, demote, demoted);
     }

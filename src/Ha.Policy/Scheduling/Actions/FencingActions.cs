@@ -10,18 +10,18 @@ internal static class FencingActions
         PolicyAction? coordinatorDown = null;
         var fencings = new List<PolicyAction>();
         var shutdowns = new List<PolicyAction>();
-        var isWorthIt = IsAnyManaged(run);
+        var hasManaged = IsAnyManaged(run);
         foreach (var node in run.Nodes)
         {
             if (node.IsGuest)
             {
                 // A guest node is fenced by recovering its container.
-                if (node.NeedsRemoteReset && isWorthIt && run.CanFence(node))
+                if (node.NeedsRemoteReset && hasManaged && run.CanFence(node))
                 {
                     FenceGuest(run, node);
                 }
             }
-            else if (node.IsUnclean && isWorthIt && run.CanFence(node))
+            else if (node.IsUnclean && hasManaged && run.CanFence(node))
             {
                 var fencing = Fence(run, node);
                 if (node == run.Coordinator || node.IsCoordinator)

@@ -57,9 +57,9 @@ internal static class GraphAttributes
             attributes.Set(name, value);
         }
 
-        if (BundleNames.AddressFor(resource, parameters) is { } address)
+        if (BundleAddresses.AddressFor(resource, parameters) is { } address)
         {
-            attributes.Set(BundleNames.Address, address);
+            attributes.Set(BundleAddresses.Address, address);
         }
 
         foreach (var (name, value) in

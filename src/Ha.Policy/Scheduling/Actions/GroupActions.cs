@@ -13,20 +13,20 @@ internal static class GroupActions
             ActionStages.CreateFor(run, member);
         }
 
-        AddPoint(run, group, Tasks.Start);
-        AddPoint(run, group, Tasks.Started);
-        AddPoint(run, group, Tasks.Stop);
-        AddPoint(run, group, Tasks.Stopped);
+        AddPseudoAction(run, group, Tasks.Start);
+        AddPseudoAction(run, group, Tasks.Started);
+        AddPseudoAction(run, group, Tasks.Stop);
+        AddPseudoAction(run, group, Tasks.Stopped);
         if (group.Top().IsPromotable)
         {
-            AddPoint(run, group, Tasks.Demote);
-            AddPoint(run, group, Tasks.Demoted);
-            AddPoint(run, group, Tasks.Promote);
-            AddPoint(run, group, Tasks.Promoted);
+            AddPseudoAction(run, group, Tasks.Demote);
+            AddPseudoAction(run, group, Tasks.Demoted);
+            AddPseudoAction(run, group, Tasks.Promote);
+            AddPseudoAction(run, group, Tasks.Promoted);
         }
     }
 
     // The pseudo-action is optional, so it is left out of the graph unless a member's action requires it.
-    private static void AddPoint(PolicyRun run, PolicyResource group, string task) =>
+    private static void AddPseudoAction(PolicyRun run, PolicyResource group, string task) =>
         ActionTable.GetPseudo(run, group, ActionTable.Key(group.Id, task, 0), task, isOptional: true, isRunnable: true);
 }

@@ -14,7 +14,7 @@ internal static class Md5Text
     private const int LengthBytes = 8;
 
     // The left-rotation amounts: four for each of the four rounds, used cyclically within the round.
-    private static ReadOnlySpan<byte> Turns => [7, 12, 17, 22, 5, 9, 14, 20, 4, 11, 16, 23, 6, 10, 15, 21];
+    private static ReadOnlySpan<byte> Rotations => [7, 12, 17, 22, 5, 9, 14, 20, 4, 11, 16, 23, 6, 10, 15, 21];
 
     // The integer part of 2^32 * abs(sin(i)) for steps i = 1 to 64, in radians.
     private static readonly uint[] s_sines =
@@ -59,7 +59,7 @@ internal static class Md5Text
             };
             var sum = a + mixed + s_sines[step]
                 + BinaryPrimitives.ReadUInt32LittleEndian(block[(word % 16 * sizeof(uint))..]);
-            (a, d, c, b) = (d, c, b, b + BitOperations.RotateLeft(sum, Turns[(step / 16 * 4) + (step % 4)]));
+            (a, d, c, b) = (d, c, b, b + BitOperations.RotateLeft(sum, Rotations[(step / 16 * 4) + (step % 4)]));
         }
 
         state[0] += a;

@@ -56,26 +56,26 @@ internal static class Notifications
         }
     }
 
-    private static CloneNotices Of(PolicyResource clone)
+    private static CloneNotifyData Of(PolicyResource clone)
     {
-        if (clone.Notifications is CloneNotices notices)
+        if (clone.Notifications is CloneNotifyData notices)
         {
             return notices;
         }
 
-        notices = new CloneNotices();
+        notices = new CloneNotifyData();
         clone.Notifications = notices;
         return notices;
     }
 
-    private static Notice Add(
+    private static NotifyData Add(
         PolicyRun run, PolicyResource owner, string task, PolicyAction? action, PolicyAction? complete)
     {
-        var notice = new Notice { Task = task };
+        var notice = new NotifyData { Task = task };
         if (action is not null)
         {
-            notice.Before = AddPoint(run, owner, action, Tasks.Notify, "pre", "pre", task);
-            notice.BeforeDone = AddPoint(run, owner, action, Tasks.Notified, "confirmed-pre", "pre", task);
+            notice.Before = AddPseudoAction(run, owner, action, Tasks.Notify, "pre", "pre", task);
+            notice.BeforeDone = AddPseudoAction(run, owner, action, Tasks.Notified, "confirmed-pre", "pre", task);
             notice.Before.IsRunnable = true;
             notice.BeforeDone.IsRunnable = true;
             ActionTable.Order(notice.Before, notice.BeforeDone, OrderKind.Ordered);
@@ -84,8 +84,8 @@ internal static class Notifications
 
         if (complete is not null)
         {
-            notice.After = AddPoint(run, owner, complete, Tasks.Notify, "post", "post", task);
-            notice.AfterDone = AddPoint(run, owner, complete, Tasks.Notified, "confirmed-post", "post", task);
+            notice.After = AddPseudoAction(run, owner, complete, Tasks.Notify, "post", "post", task);
+            notice.AfterDone = AddPseudoAction(run, owner, complete, Tasks.Notified, "confirmed-post", "post", task);
             foreach (var point in (ReadOnlySpan<PolicyAction>)[notice.After, notice.AfterDone])
             {
                 point.Priority = Scores.Infinity;
@@ -96,15 +96,15 @@ internal static class Notifications
             ActionTable.Order(notice.After, notice.AfterDone, OrderKind.FirstImpliesThen);
         }
 
-        if (notice is { BeforeDone: { } told, After: { } after })
+        if (notice is { BeforeDone: { } beforeDone, After: { } after })
         {
-            ActionTable.Order(told, after, OrderKind.Ordered);
+            ActionTable.Order(beforeDone, after, OrderKind.Ordered);
         }
 
         return notice;
     }
 
-    private static PolicyAction AddPoint(
+    private static PolicyAction AddPseudoAction(
         PolicyRun run, PolicyResource owner, PolicyAction about, string task, string keyType, string type,
         string operation)
     {
@@ -127,10 +127,10 @@ internal static class Notifications
         PolicyRun run, PolicyResource resource, PolicyAction stop, PolicyAction fencing)
     {
         var notice = Add(run, resource, Tasks.Stop, null, fencing);
-        NoticeVariables.Collect(resource, notice, withActions: false);
+        NotifyVariables.Collect(resource, notice, withActions: false);
         notice.Variables["stop_resource"] = resource.Id;
         notice.Variables["stop_uname"] = stop.Node?.Name ?? "";
-        NoticeActions.Create(run, resource.Top(), notice);
+        NotifyActions.Create(run, resource.Top(), notice);
     }
 
     /// <summary>Creates the notify actions for all clones. This runs last, because the notifications describe the final
@@ -150,18 +150,19 @@ internal static class Notifications
             Finish(run, child);
         }
 
-        if (resource.Notifications is not CloneNotices notices)
+        if (resource.Notifications is not CloneNotifyData notices)
         {
             return;
         }
 
-        foreach (var notice in (ReadOnlySpan<Notice?>)[notices.Start, notices.Stop, notices.Promote, notices.Demote])
+        foreach (var notice in (ReadOnlySpan<NotifyData?>)[notices.Start, notices.Stop, notices.Promote,
+            notices.Demote])
         {
             if (notice is not null)
             {
-                NoticeVariables.Collect(resource, notice, withActions: true);
-                NoticeVariables.Add(run, resource, notice);
-                NoticeActions.Create(run, resource, notice);
+                NotifyVariables.Collect(resource, notice, withActions: true);
+                NotifyVariables.Add(run, resource, notice);
+                NotifyActions.Create(run, resource, notice);
             }
         }
     }

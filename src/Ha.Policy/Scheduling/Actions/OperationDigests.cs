@@ -88,9 +88,9 @@ internal static class OperationDigests
             all[name] = value;
         }
 
-        if (BundleNames.AddressFor(resource, parameters) is { } address)
+        if (BundleAddresses.AddressFor(resource, parameters) is { } address)
         {
-            all[BundleNames.Address] = address;
+            all[BundleAddresses.Address] = address;
         }
 
         hasOwn = false;

@@ -7,10 +7,10 @@ namespace Ha.Policy.Scheduling.Actions;
 internal static class ParameterDigests
 {
     // Every plan needs the same digests, so they are cached. The cache is cleared when it reaches this size.
-    private const int MaxRemembered = 8192;
+    private const int MaxCached = 8192;
 
     [ThreadStatic]
-    private static Dictionary<string, string>? t_remembered;
+    private static Dictionary<string, string>? t_cache;
 
     /// <summary>Returns the digest as 32 hex digits.</summary>
     public static string Of(IEnumerable<KeyValuePair<string, string>> parameters)
@@ -28,13 +28,13 @@ internal static class ParameterDigests
 
     private static string OfText(string text)
     {
-        var remembered = t_remembered ??= new Dictionary<string, string>(StringComparer.Ordinal);
+        var remembered = t_cache ??= new Dictionary<string, string>(StringComparer.Ordinal);
         if (remembered.TryGetValue(text, out var known))
         {
             return known;
         }
 
-        if (remembered.Count >= MaxRemembered)
+        if (remembered.Count >= MaxCached)
         {
             remembered.Clear();
         }
@@ -52,7 +52,7 @@ internal static class ParameterDigests
 
     /// <summary>Returns a fence device's parameters without passwords and without the settings that only the fencer
     /// reads.</summary>
-    public static IEnumerable<KeyValuePair<string, string>> OpenOnes(
+    public static IEnumerable<KeyValuePair<string, string>> NonSecretParameters(
         IEnumerable<KeyValuePair<string, string>> parameters) =>
         parameters.Where(pair => !IsDeviceSetting(pair.Key) && pair.Key is not ("passwd" or "password"));
 

@@ -36,12 +36,12 @@ internal static class PrimitiveActions
         }
         else
         {
-            mustStop |= CheckActiveTwice(resource);
+            mustStop |= CheckMultipleActive(resource);
         }
 
         if (run.IsLive && resource.Top().Kind == ResourceKind.Clone)
         {
-            GoOn(resource);
+            KeepPendingAction(resource);
         }
         else if (resource.IsStartPending
             && (!run.IsLive || (resource.AssignedTo is { } pendingOn && resource.StartPendingOn == pendingOn)))
@@ -68,7 +68,7 @@ internal static class PrimitiveActions
 
     // Treats an instance's pending start or promote, if it is still wanted, as not done yet. The action then appears in
     // the graph with all the clone's orderings and notifications, so other actions wait for it.
-    private static void GoOn(PolicyResource resource)
+    private static void KeepPendingAction(PolicyResource resource)
     {
         if (resource is { IsPromotePending: true, NextRole: Role.Promoted } && resource.AssignedTo is { } promotedOn
             && promotedOn == resource.PendingNode)
@@ -104,7 +104,7 @@ internal static class PrimitiveActions
 
     // Returns true if the resource is active on several nodes and must be stopped. Unless it requires fencing, it does
     // not count as active on offline or unclean nodes.
-    private static bool CheckActiveTwice(PolicyResource resource)
+    private static bool CheckMultipleActive(PolicyResource resource)
     {
         var count = 0;
         foreach (var node in resource.ActiveOn)

@@ -28,7 +28,7 @@ internal static class PrimitiveConstraints
         Unfencing.OrderRestarts(run, resource);
         if (resource.Utilization is { Count: > 0 } && run.Options.Placement != "default")
         {
-            AddRoom(run, resource);
+            AddUtilizationOrders(run, resource);
         }
 
         if (resource.Launcher is { } container)
@@ -39,12 +39,12 @@ internal static class PrimitiveConstraints
 
     // With utilization, a resource starts on a node only after the resources that leave the node have stopped and freed
     // their capacity.
-    private static void AddRoom(PolicyRun run, PolicyResource resource)
+    private static void AddUtilizationOrders(PolicyRun run, PolicyResource resource)
     {
         foreach (var node in resource.ActiveOn)
         {
             ActionTable.Order(
-                run, resource, ActionTable.Key(resource.Id, Tasks.Stop, 0), null, null, null, Room(run, node),
+                run, resource, ActionTable.Key(resource.Id, Tasks.Stop, 0), null, null, null, LoadStopped(run, node),
                 OrderKind.IfOnSameNodeOrTarget);
         }
 
@@ -55,7 +55,7 @@ internal static class PrimitiveConstraints
                 continue;
             }
 
-            var room = Room(run, node);
+            var room = LoadStopped(run, node);
             foreach (var task in (ReadOnlySpan<string>)[Tasks.Start, Tasks.MigrateTo])
             {
                 ActionTable.Order(
@@ -65,7 +65,7 @@ internal static class PrimitiveConstraints
         }
     }
 
-    private static PolicyAction Room(PolicyRun run, PolicyNode node)
+    private static PolicyAction LoadStopped(PolicyRun run, PolicyNode node)
     {
         const string Task = "load_stopped";
         var room = ActionTable.GetPseudo(

@@ -175,7 +175,7 @@ internal static class RecurringActions
 
             var monitor = ActionTable.Get(run, resource, key, operation.Name, node, isOptional: known is not null);
             monitor.SetMeta("op_target_rc", "7");
-            OrderAfterEnd(run, resource, monitor, node);
+            OrderAfterProbeAndStop(run, resource, monitor, node);
             if (!node.IsOnline || node.IsUnclean)
             {
                 monitor.IsRunnable = false;
@@ -195,7 +195,7 @@ internal static class RecurringActions
         }
     }
 
-    private static void OrderAfterEnd(
+    private static void OrderAfterProbeAndStop(
         PolicyRun run, PolicyResource resource, PolicyAction monitor, PolicyNode node)
     {
         for (var index = 0; index < resource.Actions.Count; index++)

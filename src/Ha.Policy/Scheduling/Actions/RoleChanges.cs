@@ -17,7 +17,7 @@ internal static class RoleChanges
         while (role != Role.Stopped)
         {
             var next = StepFrom(role, Role.Stopped);
-            Act(run, resource, current, role, next, isOptional: !mustStop);
+            CreateStep(run, resource, current, role, next, isOptional: !mustStop);
             role = next;
         }
 
@@ -25,7 +25,7 @@ internal static class RoleChanges
         {
             var next = StepFrom(role, resource.Role);
             var isRequired = mustStop || (next == Role.Promoted && mustPromote);
-            Act(run, resource, resource.AssignedTo, role, next, isOptional: !isRequired);
+            CreateStep(run, resource, resource.AssignedTo, role, next, isOptional: !isRequired);
             role = next;
         }
 
@@ -39,7 +39,7 @@ internal static class RoleChanges
         while (role != resource.NextRole)
         {
             var next = StepFrom(role, resource.NextRole);
-            Act(run, resource, resource.AssignedTo, role, next, isOptional: false);
+            CreateStep(run, resource, resource.AssignedTo, role, next, isOptional: false);
             if (next == role)
             {
                 return;
@@ -64,7 +64,7 @@ internal static class RoleChanges
         _ => wanted,
     };
 
-    private static void Act(
+    private static void CreateStep(
         PolicyRun run, PolicyResource resource, PolicyNode? node, Role role, Role next, bool isOptional)
     {
         switch (role, next)
@@ -163,7 +163,7 @@ internal static class RoleChanges
         {
             if (action.Is(Tasks.Start) && action.Node == node && !action.IsRunnable)
             {
-                Unpromote(resource, node);
+                BlockPromote(resource, node);
                 return;
             }
         }
@@ -175,7 +175,7 @@ internal static class RoleChanges
         }
     }
 
-    private static void Unpromote(PolicyResource resource, PolicyNode node)
+    private static void BlockPromote(PolicyResource resource, PolicyNode node)
     {
         foreach (var action in resource.Actions)
         {

@@ -121,7 +121,7 @@ public static class PolicySimulation
         }
 
         // Write the status before making decisions, because they change the resources' roles.
-        var run = Scheduler.View(cib, request.Now, request.WithScores, request.WithReport);
+        var run = Scheduler.Unpack(cib, request.Now, request.WithScores, request.WithReport);
         WriteBefore(run, text);
         Scheduler.Decide(run);
         var synapses = GraphSelection.Select(run);
@@ -188,7 +188,7 @@ public static class PolicySimulation
         }
 
         text.WriteLine("Current cluster status:");
-        StatusText.Write(before, text);
+        CrmStatusText.Write(before, text);
         text.WriteLine();
     }
 
@@ -210,7 +210,7 @@ public static class PolicySimulation
 
         text.WriteLine();
         text.WriteLine("Revised Cluster Status:");
-        StatusText.Write(Scheduler.View(after, request.Now), text, showsPending: false);
+        CrmStatusText.Write(Scheduler.Unpack(after, request.Now), text, showsPending: false);
         return request.AppliesAll
             ? Execute(run, synapses, request, TextWriter.Null, recordsAll: true, out _)
             : after;

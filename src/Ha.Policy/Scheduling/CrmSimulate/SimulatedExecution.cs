@@ -11,7 +11,7 @@ namespace Ha.Policy.Scheduling.CrmSimulate;
 internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> synapses, TextWriter text)
 {
     private readonly StatusDraft _status = new(run.Cib.Status);
-    private readonly long _doneAt = Math.Max(run.Now, YoungestOf(run.Cib.Status) + 1);
+    private readonly long _doneAt = Math.Max(run.Now, LatestChangeOf(run.Cib.Status) + 1);
     private readonly HashSet<PolicyAction> _confirmed = [];
     private readonly HashSet<PolicyAction> _members = [];
 
@@ -85,7 +85,7 @@ internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> s
                 : $"  * Pseudo action:   {GraphKeys.OperationKey(action)}");
             if (action.Is(Tasks.MaintenanceNodes))
             {
-                RemoteMaintenance.Changed(run).ForEach(_status.NoteMaintenance);
+                RemoteMaintenance.Changed(run).ForEach(_status.RecordMaintenance);
             }
             else if (RecordsAll && action is { Task: Tasks.Fence, Node: { } ended })
             {
@@ -102,7 +102,7 @@ internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> s
             text.WriteLine(action.Resource is { } resource
                 ? $"  * Cluster action:  {action.Task} for {GraphKeys.PrimitiveId(resource)} on {action.Node!.Name}"
                 : $"  * Cluster action:  {action.Task} on {action.Node!.Name}");
-            Forget(action);
+            ApplyCleanup(action);
         }
         else
         {
@@ -125,11 +125,12 @@ internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> s
         }
         else if (RecordsAll)
         {
-            _status.Mark(action.Node, Unfencing.UnfencedAttribute, run.Now.ToString(CultureInfo.InvariantCulture));
+            _status.SetAttribute(
+                action.Node, Unfencing.UnfencedAttribute, run.Now.ToString(CultureInfo.InvariantCulture));
         }
     }
 
-    private void Forget(PolicyAction action)
+    private void ApplyCleanup(PolicyAction action)
     {
         if (!RecordsAll)
         {
@@ -142,10 +143,10 @@ internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> s
                 _status.TakeDown(action.Node!);
                 break;
             case Tasks.ClearFailCount:
-                _status.ForgetFailures(action.Resource!, action.Node!);
+                _status.ClearFailures(action.Resource!, action.Node!);
                 break;
             default:
-                _status.Forget(action.Resource!, action.Node!);
+                _status.DeleteHistory(action.Resource!, action.Node!);
                 break;
         }
     }
@@ -162,7 +163,7 @@ internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> s
             : $"  * Resource action: {name,-15} {task} on {node.Name}");
         if (task is Tasks.Delete)
         {
-            Forget(action);
+            ApplyCleanup(action);
             return true;
         }
 
@@ -174,7 +175,7 @@ internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> s
         _status.Record(action, key, expected, exitCode, _doneAt, DigestOf(action, resource));
         if (RecordsAll && action.Is(Tasks.Cancel))
         {
-            _status.Forget(resource, node, action.CancelledTask ?? Tasks.Monitor, action.IntervalMs);
+            _status.DeleteRecurring(resource, node, action.CancelledTask ?? Tasks.Monitor, action.IntervalMs);
         }
 
         return exitCode == expected;
@@ -182,7 +183,7 @@ internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> s
 
     // Returns the time of the newest history entry. Simulated results must be newer, because only timestamps order
     // operations across nodes.
-    private static long YoungestOf(Status status)
+    private static long LatestChangeOf(Status status)
     {
         long youngest = 0;
         foreach (var node in status.Nodes)

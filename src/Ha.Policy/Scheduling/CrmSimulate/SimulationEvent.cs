@@ -174,7 +174,7 @@ internal static class SimulationEvents
 
     private static Cib Record(Cib cib, SimulationEvent.OperationResult result, long now, ref string error)
     {
-        var run = Scheduler.View(cib, now);
+        var run = Scheduler.Unpack(cib, now);
         var resource = ConstraintTargets.Find(run, result.Resource) is { IsPrimitive: true } found
             ? found
             : run.FindByHistory(result.Resource);
@@ -201,7 +201,7 @@ internal static class SimulationEvents
         draft.Record(action, key, expected, result.ExitCode, now, digest: null);
         if (result.ExitCode != expected)
         {
-            draft.Count(node, resource.HistoryId, result.Task, result.IntervalMs, now);
+            draft.CountFailure(node, resource.HistoryId, result.Task, result.IntervalMs, now);
         }
 
         return cib with { Status = draft.Finish() };

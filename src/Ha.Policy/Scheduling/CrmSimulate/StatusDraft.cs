@@ -44,14 +44,14 @@ internal sealed class StatusDraft
     }
 
     /// <summary>Records whether a remote or guest node is in maintenance mode.</summary>
-    public void NoteMaintenance(PolicyNode node)
+    public void RecordMaintenance(PolicyNode node)
     {
         var place = PlaceOf(node);
         _nodes[place] = _nodes[place] with { IsInMaintenance = node.IsInMaintenance };
     }
 
     /// <summary>Increments the fail-count attribute and sets the last-failure attribute for an operation.</summary>
-    public void Count(PolicyNode node, string resource, string task, int intervalMs, long now)
+    public void CountFailure(PolicyNode node, string resource, string task, int intervalMs, long now)
     {
         var place = PlaceOf(node);
         var tail = string.Create(CultureInfo.InvariantCulture, $"{resource}#{task}_{intervalMs}");
@@ -64,7 +64,7 @@ internal sealed class StatusDraft
     }
 
     /// <summary>Clears a resource's fail counts and its last failure entry on a node.</summary>
-    public void ForgetFailures(PolicyResource resource, PolicyNode node)
+    public void ClearFailures(PolicyResource resource, PolicyNode node)
     {
         var place = PlaceOf(node);
         var name = resource.IsGloballyUnique ? resource.HistoryId : FailCounts.WithoutNumber(resource.HistoryId);
@@ -90,7 +90,7 @@ internal sealed class StatusDraft
     }
 
     /// <summary>Deletes a resource's operation history on a node.</summary>
-    public void Forget(PolicyResource resource, PolicyNode node)
+    public void DeleteHistory(PolicyResource resource, PolicyNode node)
     {
         var histories = HistoriesOf(node);
         histories.Remove(resource.HistoryId);
@@ -99,7 +99,7 @@ internal sealed class StatusDraft
 
     /// <summary>Deletes the history entries of a recurring operation, whether recorded with or without the instance
     /// number.</summary>
-    public void Forget(PolicyResource resource, PolicyNode node, string operation, int intervalMs)
+    public void DeleteRecurring(PolicyResource resource, PolicyNode node, string operation, int intervalMs)
     {
         var histories = HistoriesOf(node);
         foreach (var id in (ReadOnlySpan<string>)[resource.HistoryId, resource.Id])
@@ -116,7 +116,7 @@ internal sealed class StatusDraft
     }
 
     /// <summary>Sets a transient node attribute.</summary>
-    public void Mark(PolicyNode node, string name, string value)
+    public void SetAttribute(PolicyNode node, string name, string value)
     {
         var place = PlaceOf(node);
         var values = _nodes[place].Attributes.SelectMany(set => set.Values).Where(pair => pair.Name != name)

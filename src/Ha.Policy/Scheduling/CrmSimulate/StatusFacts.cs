@@ -22,15 +22,15 @@ internal static class StatusFacts
 {
     /// <summary>Returns the state text for a node that gets its own line; null if the node is simply online or
     /// offline.</summary>
-    public static string? NodeWord(PolicyRun run, PolicyNode node)
+    public static string? NodeStateText(PolicyRun run, PolicyNode node)
     {
-        var word = StateWord(node);
-        return NodeHealth.ColourOf(run, node) is { } health
+        var word = BasicStateText(node);
+        return NodeHealth.ColorOf(run, node) is { } health
             ? $"{word ?? (node.IsOnline ? "online" : "OFFLINE")} (health is {health})"
             : word;
     }
 
-    private static string? StateWord(PolicyNode node)
+    private static string? BasicStateText(PolicyNode node)
     {
         if (node.IsUnclean)
         {
@@ -107,7 +107,7 @@ internal static class StatusFacts
 
     /// <summary>Returns the flags shown in parentheses after a group's or clone's name; empty if there are
     /// none.</summary>
-    public static string HeaderWords(PolicyResource resource)
+    public static string HeaderFlags(PolicyResource resource)
     {
         var words = new List<string>();
         if (resource.IsPromotable)

@@ -5,7 +5,7 @@ namespace Ha.Policy.Scheduling.CrmSimulate;
 /// <summary>Writes the "Transition Summary" of <c>crm_simulate</c>, a short list of the planned changes.</summary>
 internal static class SummaryText
 {
-    private const int LeastWidth = 5;
+    private const int MinWidth = 5;
 
     private sealed record Line(string Verb, string Resource, string Details, string Reason);
 
@@ -31,8 +31,8 @@ internal static class SummaryText
             Collect(run, resource, lines);
         }
 
-        var idWidth = Math.Max(LeastWidth, lines.Select(line => line.Resource.Length).DefaultIfEmpty(0).Max());
-        var detailWidth = Math.Max(LeastWidth, lines.Select(line => line.Details.Length).DefaultIfEmpty(0).Max());
+        var idWidth = Math.Max(MinWidth, lines.Select(line => line.Resource.Length).DefaultIfEmpty(0).Max());
+        var detailWidth = Math.Max(MinWidth, lines.Select(line => line.Details.Length).DefaultIfEmpty(0).Max());
         foreach (var line in lines)
         {
             var reason = line.Reason.Length > 0 ? "  " + line.Reason : "";

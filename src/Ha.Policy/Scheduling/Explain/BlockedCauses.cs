@@ -28,7 +28,7 @@ internal static class BlockedCauses
                     Cause.StopFailedBlocked, $"{text}; nothing can make sure that it is stopped", entry.Origin);
             }
 
-            if (FencedInVain.Is(run, resource, failure.Node))
+            if (FenceLoopGuard.IsLooping(run, resource, failure.Node))
             {
                 return new Why(
                     Cause.StopFailedBlocked,

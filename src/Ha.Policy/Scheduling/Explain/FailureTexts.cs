@@ -13,16 +13,16 @@ internal readonly record struct Why(string Code, string Text, Origin Origin = de
 internal static class FailureTexts
 {
     /// <summary>Describes the failure, including the agent's exit reason.</summary>
-    public static string What(HistoryEntry entry) => entry.Operation
+    public static string Describe(HistoryEntry entry) => entry.Operation
         + (entry.Status == OperationStatus.Timeout ? " timed out" : $" failed with exit code {entry.ExitCode}")
-        + Said(entry);
+        + ExitReasonSuffix(entry);
 
     /// <summary>Describes a hard failure, which would recur on this node or, for exit code 6, on every node.</summary>
     /// <param name="entry">The failed operation.</param>
     /// <param name="isBuiltIn">True if the agent is built into the daemon and so cannot be missing.</param>
     public static (string Code, string Text) Ban(HistoryEntry entry, bool isBuiltIn)
     {
-        var said = Said(entry);
+        var said = ExitReasonSuffix(entry);
         return (entry.Status, entry.ExitCode) switch
         {
             // The exit reason names what is missing. A missing secret is detected before the agent is called, and its
@@ -38,7 +38,7 @@ internal static class FailureTexts
             (_, 5) => (Cause.BinaryMissing,
                 $"something that its agent needs is not installed there (exit code 5){said}"),
             (_, 6) => (Cause.BadConfiguration, $"its agent refuses the parameters everywhere (exit code 6){said}"),
-            _ => (Cause.StartFailed, What(entry)),
+            _ => (Cause.StartFailed, Describe(entry)),
         };
     }
 
@@ -52,7 +52,7 @@ internal static class FailureTexts
 
         var (count, last) = FailCounts.Of(run, resource, node, isEffective: true, withLaunched: true);
         var failure = Last(run, resource, node);
-        var what = failure is null ? "it failed" : What(failure);
+        var what = failure is null ? "it failed" : Describe(failure);
         var expiry = resource.FailureTimeout > 0 && last > 0
             ? string.Create(
                 CultureInfo.InvariantCulture,
@@ -84,5 +84,5 @@ internal static class FailureTexts
 
     /// <summary>Returns the agent's exit reason preceded by a colon, for appending to a message; empty if there is
     /// none.</summary>
-    public static string Said(HistoryEntry entry) => entry.ExitReason.Length > 0 ? $": {entry.ExitReason}" : "";
+    public static string ExitReasonSuffix(HistoryEntry entry) => entry.ExitReason.Length > 0 ? $": {entry.ExitReason}" : "";
 }

@@ -61,7 +61,7 @@ internal static class NodeCauses
     private static string Watchdog(PolicyRun run, PolicyNode node)
     {
         var configuration = run.Cib.Configuration;
-        if (!run.IsLive || node.IsOnline || !WatchdogPromise.Counts(configuration)
+        if (!run.IsLive || node.IsOnline || !WatchdogPromise.IsUsable(configuration)
             || run.All().Any(resource => resource is { IsPrimitive: true, IsFencingDevice: true }))
         {
             return "";
@@ -92,7 +92,7 @@ internal static class NodeCauses
         "stop is unrunnable" => "what is to be stopped there cannot be stopped",
         "deadman ticket was lost" => "a ticket was lost, and the loss-policy is fence",
         "remote connection is unrecoverable" => "its connection is lost and cannot be made again",
-        var reason when reason.EndsWith(FencedInVain.FailedThere, StringComparison.Ordinal)
+        var reason when reason.EndsWith(FenceLoopGuard.FailureMarker, StringComparison.Ordinal)
             => FailedText(run, node, reason),
         var reason => reason,
     };
@@ -103,9 +103,9 @@ internal static class NodeCauses
 
     private static string FailedText(PolicyRun run, PolicyNode node, string reason)
     {
-        var id = reason[..^FencedInVain.FailedThere.Length];
+        var id = reason[..^FenceLoopGuard.FailureMarker.Length];
         return run.Find(id) is { } resource && FailureTexts.Last(run, resource, node) is { } failure
-            ? $"{failure.Operation} of {id}{FencedInVain.FailedThere}{FailureTexts.Said(failure)}"
+            ? $"{failure.Operation} of {id}{FenceLoopGuard.FailureMarker}{FailureTexts.ExitReasonSuffix(failure)}"
             : reason;
     }
 

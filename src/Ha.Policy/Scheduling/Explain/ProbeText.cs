@@ -20,20 +20,21 @@ internal sealed record ProbeText(object Parameters, NameTable? Meta, string Head
     public static bool TryWrite(PolicyRun run, PolicyAction action, XmlText xml)
     {
         if (SettingsOf(run, action)?.Text is not { } text || !ReferenceEquals(text.Meta, action.Meta)
-            || !ReferenceEquals(text.Parameters, Ha.Policy.Scheduling.Unpack.Parameters.Of(run, action.Resource!, action.Node)))
+            || !ReferenceEquals(
+                text.Parameters, Ha.Policy.Scheduling.Unpack.Parameters.Of(run, action.Resource!, action.Node)))
         {
             return false;
         }
 
-        xml.Again(text.Head);
+        xml.WriteRaw(text.Head);
         xml.Attribute(OnNode, action.Node!.Name);
         xml.Attribute(OnNodeId, action.Node.Id);
-        xml.Again(text.Tail);
+        xml.WriteRaw(text.Tail);
         return true;
     }
 
     /// <summary>Caches the text that was just written for a probe.</summary>
-    public static void Remember(PolicyRun run, PolicyAction action, ReadOnlySpan<char> written)
+    public static void Cache(PolicyRun run, PolicyAction action, ReadOnlySpan<char> written)
     {
         if (written.IsEmpty || SettingsOf(run, action) is not { } settings)
         {

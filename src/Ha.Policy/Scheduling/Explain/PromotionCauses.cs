@@ -9,7 +9,7 @@ namespace Ha.Policy.Scheduling.Explain;
 internal static class PromotionCauses
 {
     /// <summary>Returns the reason for a promotion.</summary>
-    public static Why Up(PolicyResource resource)
+    public static Why OfPromotion(PolicyResource resource)
     {
         var instance = ColocationScores.PromotableOf(resource) ?? resource;
         var score = Scores.Text(instance.PromotionPriority);
@@ -17,7 +17,7 @@ internal static class PromotionCauses
     }
 
     /// <summary>Returns the reason for a demotion.</summary>
-    public static Why Down(PolicyRun run, PolicyResource resource) =>
+    public static Why OfDemotion(PolicyRun run, PolicyResource resource) =>
         resource.NextRoleReason.StartsWith("no-quorum-policy=", StringComparison.Ordinal) ? ActionWaits.QuorumWhy(run)
         : Of(run, resource) is { Code.Length: > 0 } why ? why
         : new Why(Cause.PromotedMax, "another instance is promoted instead");

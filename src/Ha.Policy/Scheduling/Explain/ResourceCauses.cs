@@ -16,7 +16,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
     /// <param name="reasons">The resource's reasons, including those that concern nodes.</param>
     public Why Main(PolicyResource resource, List<Reason> reasons)
     {
-        if (HandsOff(resource) is { } off)
+        if (BusyOrUnmanaged(resource) is { } off)
         {
             return off;
         }
@@ -48,9 +48,9 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             }
         }
 
-        return resource.AssignedTo is null ? Nowhere(resource, reasons)
+        return resource.AssignedTo is null ? OfUnassigned(resource, reasons)
             : IsFrozen(resource) ? ActionWaits.QuorumWhy(run)
-            : Placed(resource, reasons);
+            : OfAssigned(resource, reasons);
     }
 
     // True if no-quorum-policy=freeze prevents the resource from starting.
@@ -85,7 +85,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             : action.Is(Tasks.Shutdown) ? new Why(Cause.NodeShuttingDown, "it was asked to stop")
             : new Why(Cause.None, "");
 
-    private Why? HandsOff(PolicyResource resource)
+    private Why? BusyOrUnmanaged(PolicyResource resource)
     {
         if (pending.Of(resource) is { } busy)
         {
@@ -97,7 +97,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             return BlockedCauses.Of(run, resource);
         }
 
-        if (resource.IsManaged || WaitsForProgram(run, resource))
+        if (resource.IsManaged || WaitsForDaemon(run, resource))
         {
             return null;
         }
@@ -124,7 +124,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
     }
 
     /// <summary>Returns true if the resource is unmanaged only because the daemon on its node is restarting.</summary>
-    public static bool WaitsForProgram(PolicyRun run, PolicyResource resource) =>
+    public static bool WaitsForDaemon(PolicyRun run, PolicyResource resource) =>
         run is { IsLive: true, Options.IsInMaintenance: false } && resource.ActiveOn.Exists(node => node.IsPending)
         && !BooleanText.Parse(resource.Meta.GetValueOrDefault("maintenance"), false)
         && BooleanText.Parse(resource.Meta.GetValueOrDefault("is-managed"), true);
@@ -183,7 +183,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         return new Why(Cause.Removed, "it left the configuration");
     }
 
-    private Why Nowhere(PolicyResource resource, List<Reason> reasons)
+    private Why OfUnassigned(PolicyResource resource, List<Reason> reasons)
     {
         if (resource.NextRoleReason is "remote shutdown" or "remote reset")
         {
@@ -204,7 +204,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             return new Why(whole.Code, whole.Text, whole.Origin);
         }
 
-        var bans = Open(reasons.FindAll(reason => reason.Score.IsBan && reason.Node.Length > 0));
+        var bans = RelevantBans(reasons.FindAll(reason => reason.Score.IsBan && reason.Node.Length > 0));
         var best = bans
             .OrderBy(reason => Weight(reason.Code))
             .ThenBy(reason => reason.Node, StringComparer.Ordinal)
@@ -215,7 +215,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             .ThenBy(reason => reason.Node, StringComparer.Ordinal)
             .ThenBy(reason => reason.Text, StringComparer.Ordinal)
             .FirstOrDefault();
-        return best is not null ? new Why(best.Code, $"{Alike(bans, best)}: {best.Text}", best.Origin)
+        return best is not null ? new Why(best.Code, $"{NodesWithSameBan(bans, best)}: {best.Text}", best.Origin)
             : worst is not null ? new Why(
                 worst.Code, $"{worst.Node}: {worst.Text}, whose {worst.Score} leaves it below zero", worst.Origin)
             : run.Nodes.Exists(node => node.IsAvailable)
@@ -225,7 +225,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
 
     // Drops the bans on nodes that the configuration excludes anyway, unless no other bans remain. The useful cause is
     // what keeps the resource off the other nodes.
-    private static List<Reason> Open(List<Reason> bans)
+    private static List<Reason> RelevantBans(List<Reason> bans)
     {
         var unwanted = bans
             .Where(reason => reason.Code is Cause.Location or Cause.OptIn or Cause.DiscoveryExclusive)
@@ -236,7 +236,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
     }
 
     // Lists the nodes that have the same ban, as text.
-    private string Alike(List<Reason> bans, Reason best)
+    private string NodesWithSameBan(List<Reason> bans, Reason best)
     {
         var names = bans
             .Where(reason => reason.Code == best.Code && reason.Text == best.Text)
@@ -267,7 +267,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
     };
 
     // For an assigned resource, returns what its next action waits for or, failing that, the reason for that action.
-    private Why Placed(PolicyResource resource, List<Reason> reasons)
+    private Why OfAssigned(PolicyResource resource, List<Reason> reasons)
     {
         var start = Step(resource, Tasks.Start);
         var stop = Step(resource, Tasks.Stop);
@@ -367,7 +367,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         var current = resource.CurrentNode;
         if (current is null)
         {
-            return action.Is(Tasks.Promote) ? PromotionCauses.Up(resource) : new Why(Cause.None, "it is to run");
+            return action.Is(Tasks.Promote) ? PromotionCauses.OfPromotion(resource) : new Why(Cause.None, "it is to run");
         }
 
         if (current.IsToBeFenced || (current.IsUnclean && action.Is(Tasks.Start)))
@@ -395,12 +395,12 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
 
         if (action.Is(Tasks.Promote) && resource.Role != Role.Promoted)
         {
-            return PromotionCauses.Up(resource);
+            return PromotionCauses.OfPromotion(resource);
         }
 
         if (action.Is(Tasks.Demote) && resource.NextRole != Role.Promoted)
         {
-            return PromotionCauses.Down(run, resource);
+            return PromotionCauses.OfDemotion(run, resource);
         }
 
         foreach (var own in resource.Actions)

@@ -147,7 +147,7 @@ internal sealed class SchedulerReport
             ActiveOn = Names(resource.ActiveOn).ToValueList(),
             FailedOn = resource.HasFailed ? Names(resource.ActiveOn).ToValueList() : [],
             AssignedTo = resource.AssignedTo?.Name,
-            IsManaged = resource.IsManaged || resource.IsBlocked || ResourceCauses.WaitsForProgram(_run, resource),
+            IsManaged = resource.IsManaged || resource.IsBlocked || ResourceCauses.WaitsForDaemon(_run, resource),
             IsBlocked = resource.IsBlocked,
             IsWanted = !_run.Options.IsStopAll && !resource.IsRemoved
                 && main.Code is not (Cause.TargetStopped or Cause.CloneMax or Cause.CloneNodeMax),

@@ -54,7 +54,7 @@ internal static class ScoreParts
         PolicyRun run, PolicyResource resource, PolicyResource whole, Reason reason, bool isFirst)
     {
         // A bundle's location scores apply to its containers and IP addresses, not to its connections.
-        if (whole.Kind == ResourceKind.Bundle && resource.RemoteNode is not null && IsWish(reason.Code))
+        if (whole.Kind == ResourceKind.Bundle && resource.RemoteNode is not null && IsLocationScore(reason.Code))
         {
             return false;
         }
@@ -63,15 +63,15 @@ internal static class ScoreParts
         {
             return run.FindNode(reason.Node) is { } node
                 && resource.Allowed[node.Index] <= Scores.MinusInfinity
-                && (isFirst || !IsWish(reason.Code));
+                && (isFirst || !IsLocationScore(reason.Code));
         }
 
-        return IsWish(reason.Code) ? isFirst
+        return IsLocationScore(reason.Code) ? isFirst
             : reason.Code is not (Cause.PromotionScore or Cause.DependentWishes or Cause.ColocationWith
                 or Cause.AntiColocation or Cause.GroupPredecessor or Cause.TieBroken);
     }
 
-    private static bool IsWish(string code) => code is Cause.Location or Cause.NodeUnhealthy or Cause.Move;
+    private static bool IsLocationScore(string code) => code is Cause.Location or Cause.NodeUnhealthy or Cause.Move;
 
     private static void AddNode(PolicyRun run, PolicyResource resource, PolicyNode node, List<Reason> reasons)
     {
@@ -89,7 +89,7 @@ internal static class ScoreParts
         }
 
         var score = resource.Allowed[node.Index];
-        if (score >= Scores.Infinity && node.RemoteResource?.Launcher is { } own && IsBeside(resource, own))
+        if (score >= Scores.Infinity && node.RemoteResource?.Launcher is { } own && RunsIn(resource, own))
         {
             Add(Cause.InContainer, score, $"it runs inside of {own.Id}", resource.Source.Origin);
         }
@@ -117,7 +117,7 @@ internal static class ScoreParts
     }
 
     // True if the resource runs in this container, either as a bundle replica's resource or through its launcher.
-    private static bool IsBeside(PolicyResource resource, PolicyResource container)
+    private static bool RunsIn(PolicyResource resource, PolicyResource container)
     {
         foreach (var replica in container.Parent?.Bundle?.Replicas ?? [])
         {

@@ -8,11 +8,11 @@ namespace Ha.Policy.Scheduling.Graph;
 internal static class GraphLoops
 {
     // Exceeds the number of cycles in any workable configuration.
-    private const int MostBroken = 1000;
+    private const int MaxCycles = 1000;
 
     public static void Break(List<Synapse> synapses)
     {
-        for (var broken = 0; broken < MostBroken; broken++)
+        for (var broken = 0; broken < MaxCycles; broken++)
         {
             if (Waiting(synapses) is not { } waiting)
             {

@@ -15,7 +15,7 @@ internal static class GraphSelection
     /// no resource.</summary>
     public static List<Synapse> Select(PolicyRun run)
     {
-        BreakLoopsOfRoom(run);
+        BreakUtilizationLoops(run);
         var synapses = new List<Synapse>();
         foreach (var resource in run.Resources)
         {
@@ -219,7 +219,7 @@ internal static class GraphSelection
         && connection.Launcher == container && input.Resource is { } inner && inner != connection
         && inner.Launcher != container;
 
-    private static void BreakLoopsOfRoom(PolicyRun run)
+    private static void BreakUtilizationLoops(PolicyRun run)
     {
         for (var index = run.Actions.Count - 1; index >= 0; index--)
         {

@@ -100,7 +100,7 @@ internal static class GraphXml
         {
             var before = xml.Length;
             WriteDetails(run, action, xml, attributes, isEvent);
-            ProbeText.Remember(run, action, xml.Since(before));
+            ProbeText.Cache(run, action, xml.Since(before));
         }
 
         xml.Close();

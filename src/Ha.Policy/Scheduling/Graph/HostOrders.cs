@@ -14,7 +14,7 @@ internal static class HostOrders
     /// <returns>False if there is no such ordering.</returns>
     public static bool Loosen(List<Synapse> synapses, int[] places, int[] waits)
     {
-        HashSet<PolicyAction> Behind(PolicyAction action) => BehindOf(action, synapses, places);
+        HashSet<PolicyAction> Behind(PolicyAction action) => PredecessorsOf(action, synapses, places);
         for (var place = 0; place < synapses.Count; place++)
         {
             foreach (var first in waits[place] > 0 ? synapses[place].Inputs : [])
@@ -94,7 +94,7 @@ internal static class HostOrders
                     action => action.Resource == container && action.Is(host.Task)))));
 
     // Returns all direct and indirect predecessors of an action in the graph.
-    private static HashSet<PolicyAction> BehindOf(PolicyAction action, List<Synapse> synapses, int[] places)
+    private static HashSet<PolicyAction> PredecessorsOf(PolicyAction action, List<Synapse> synapses, int[] places)
     {
         var behind = new HashSet<PolicyAction>();
         var open = new Stack<PolicyAction>([action]);

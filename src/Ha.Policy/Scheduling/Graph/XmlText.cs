@@ -17,20 +17,20 @@ internal sealed class XmlText(TextWriter text)
     private readonly char[] _buffer = new char[BufferCharacters];
     private readonly Stack<string> _open = new();
     private int _count;
-    private long _handedOn;
+    private long _flushed;
     private bool _isTagOpen;
 
     /// <summary>The number of characters written so far.</summary>
-    public long Length => _handedOn + _count;
+    public long Length => _flushed + _count;
 
     /// <summary>Returns the text written since the given <see cref="Length"/>; empty if part of it has already been
     /// flushed.</summary>
     public ReadOnlySpan<char> Since(long length) =>
-        length < _handedOn ? default : _buffer.AsSpan(0, _count)[(int)(length - _handedOn)..];
+        length < _flushed ? default : _buffer.AsSpan(0, _count)[(int)(length - _flushed)..];
 
     /// <summary>Appends previously generated XML verbatim. It must complete the open tag and may contain further
     /// elements.</summary>
-    public void Again(string written)
+    public void WriteRaw(string written)
     {
         Put(written);
         _isTagOpen = false;
@@ -105,7 +105,7 @@ internal sealed class XmlText(TextWriter text)
     public void Flush()
     {
         text.Write(_buffer, 0, _count);
-        _handedOn += _count;
+        _flushed += _count;
         _count = 0;
     }
 
@@ -178,7 +178,7 @@ internal sealed class XmlText(TextWriter text)
         {
             Flush();
             text.Write(part);
-            _handedOn += part.Length;
+            _flushed += part.Length;
             return;
         }
 

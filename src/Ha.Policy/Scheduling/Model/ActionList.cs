@@ -107,7 +107,7 @@ internal struct LinkList
 internal sealed class NameTable
 {
     private static readonly NameTable s_empty = new([]);
-    private static readonly NameTable s_nothingRuns =
+    private static readonly NameTable s_expectNotRunning =
         new([KeyValuePair.Create("op_target_rc", "7")]);
 
     private readonly KeyValuePair<string, string>[] _pairs;
@@ -134,9 +134,9 @@ internal sealed class NameTable
     public static NameTable With(NameTable? table, string name, string value)
     {
         var pairs = (table ?? s_empty)._pairs;
-        if (pairs.Length == 0 && s_nothingRuns._pairs[0] is var (known, usual) && name == known && value == usual)
+        if (pairs.Length == 0 && s_expectNotRunning._pairs[0] is var (known, usual) && name == known && value == usual)
         {
-            return s_nothingRuns;
+            return s_expectNotRunning;
         }
 
         var at = Array.FindIndex(pairs, pair => pair.Key == name);

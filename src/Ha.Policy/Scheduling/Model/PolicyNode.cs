@@ -100,7 +100,7 @@ internal sealed class PolicyNode
 
     /// <summary>A resource's initial score on this node. It is -INFINITY for a cluster node that is offline or shutting
     /// down, which also bans resources that exist only in the history, such as a surplus clone instance.</summary>
-    public int FirstScore => State is not null && !IsRemoteKind && (!IsOnline || IsShuttingDown)
+    public int InitialScore => State is not null && !IsRemoteKind && (!IsOnline || IsShuttingDown)
         ? Scores.MinusInfinity
         : Configured?.Score.Value ?? 0;
 

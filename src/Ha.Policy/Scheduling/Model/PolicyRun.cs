@@ -252,7 +252,7 @@ internal sealed class PolicyRun
     /// <summary>Discards the reasons recorded for a resource during a tentative assignment that was undone.</summary>
     /// <param name="since">The number of reasons before the attempt.</param>
     /// <param name="resource">The resource whose reasons are discarded.</param>
-    public void ForgetReasons(int since, PolicyResource resource)
+    public void DiscardReasons(int since, PolicyResource resource)
     {
         for (var index = (Reasons?.Count ?? 0) - 1; index >= since; index--)
         {

@@ -6,7 +6,7 @@ namespace Ha.Policy.Scheduling.Ordering;
 /// <summary>Propagates orderings on groups, clones and bundles to their members and instances.</summary>
 internal static class CollectiveOrders
 {
-    private const int LooksAhead = 6;
+    private const int MaxLookupDepth = 6;
 
     /// <summary>Returns an action's flags. For a group, clone or bundle they are derived from the actions of its
     /// members or instances, and the action itself may be updated to match.</summary>
@@ -98,7 +98,7 @@ internal static class CollectiveOrders
     private static bool Changes(PolicyRun run, PolicyResource whole, string task) => PartsFor(whole, task).Any(
         part => part.IsPrimitive
             ? ActionTable.FindTask(part, task) is { IsOptional: false } change
-                && CanRun(change, run.NextWalk(), LooksAhead)
+                && CanRun(change, run.NextWalk(), MaxLookupDepth)
             : Changes(run, part, task));
 
     // Checks the action's predecessors as well, because their unrunnable state may not have propagated yet. For

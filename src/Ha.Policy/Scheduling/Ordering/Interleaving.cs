@@ -92,7 +92,7 @@ internal static class Interleaving
     {
         foreach (var instance in Roles.Parts(collection))
         {
-            if ((role == Role.Unknown || Roles.Of(instance, isCurrent) == role) && !IsAllBlocked(instance)
+            if ((role == Role.Unknown || Roles.Of(instance, isCurrent) == role) && !IsAnyBlocked(instance)
                 && Roles.NodeOf(instance, isCurrent) == node)
             {
                 return instance;
@@ -102,8 +102,8 @@ internal static class Interleaving
         return null;
     }
 
-    private static bool IsAllBlocked(PolicyResource resource) =>
-        resource.IsPrimitive ? resource.IsBlocked : resource.Children.Exists(IsAllBlocked);
+    private static bool IsAnyBlocked(PolicyResource resource) =>
+        resource.IsPrimitive ? resource.IsBlocked : resource.Children.Exists(IsAnyBlocked);
 
     // If the ordering is mandatory, an instance with no matching instance on its node must not start.
     private static bool LeaveOut(PolicyAction then, PolicyResource instance, OrderKind kind, bool isCurrent)

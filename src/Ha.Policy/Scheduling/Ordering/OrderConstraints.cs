@@ -57,7 +57,7 @@ internal static class OrderConstraints
             // A tag or template is treated as an unordered set of the resources that use it.
             Sets(run, order, kind, symmetry,
             [
-                Loose(order.First, firsts, firstAction), Loose(order.Then, thens, thenAction),
+                UnorderedSet(order.First, firsts, firstAction), UnorderedSet(order.Then, thens, thenAction),
             ]);
             return;
         }
@@ -65,7 +65,7 @@ internal static class OrderConstraints
         Simple(run, order, kind, symmetry, firstAction, thenAction);
     }
 
-    private static ResourceSet Loose(string id, IReadOnlyList<string>? members, string action) => new()
+    private static ResourceSet UnorderedSet(string id, IReadOnlyList<string>? members, string action) => new()
     {
         Id = id,
         Members = (members ?? [id]).ToValueList(),
@@ -89,7 +89,7 @@ internal static class OrderConstraints
         var kinds = KindsOf(isDone ? Kind.Optional : kind, firstAction, symmetry);
         if (!isDone && Minimum(order, first) is > 0 and var minimum)
         {
-            AfterSome(run, order, first, firstAction, then, thenAction, kinds, minimum);
+            AfterMinInstances(run, order, first, firstAction, then, thenAction, kinds, minimum);
         }
         else
         {
@@ -127,11 +127,11 @@ internal static class OrderConstraints
     };
 
     // Orders the "then" action after a minimum number of instances of the "first" clone.
-    private static void AfterSome(
+    private static void AfterMinInstances(
         PolicyRun run, OrderConstraint order, PolicyResource first, string firstAction, PolicyResource then,
         string thenAction, OrderKind kinds, int minimum)
     {
-        var enough = Enough(run, $"clone-one-or-more:{order.Id}", minimum);
+        var enough = MinRunnableAction(run, $"clone-one-or-more:{order.Id}", minimum);
         foreach (var instance in first.Children)
         {
             ActionTable.Order(
@@ -144,7 +144,7 @@ internal static class OrderConstraints
             kinds | OrderKind.UnrunnableFirstBlocks, order);
     }
 
-    private static PolicyAction Enough(PolicyRun run, string name, int minimum)
+    private static PolicyAction MinRunnableAction(PolicyRun run, string name, int minimum)
     {
         var action = ActionTable.GetPseudo(run, null, name, name, isOptional: true, isRunnable: true);
         action.RequiredRunnableBefore = minimum;
@@ -277,7 +277,7 @@ internal static class OrderConstraints
         PolicyRun run, OrderConstraint order, (ResourceSet Set, List<PolicyResource> Members) first,
         string firstAction, List<PolicyResource> thens, string thenAction, OrderKind kinds)
     {
-        var enough = Enough(run, $"one-or-more:{first.Set.Id}", 0);
+        var enough = MinRunnableAction(run, $"one-or-more:{first.Set.Id}", 0);
         foreach (var member in first.Members)
         {
             ActionTable.Order(

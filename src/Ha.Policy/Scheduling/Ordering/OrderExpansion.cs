@@ -71,7 +71,7 @@ internal static class OrderExpansion
         var firsts = given is null ? Matching(resource, order.FirstKey!) : null;
         if (given is null && firsts is null)
         {
-            given = resource == order.ThenResource ? null : FirstToBe(run, resource, order.FirstKey!);
+            given = resource == order.ThenResource ? null : CreateMissingFirst(run, resource, order.FirstKey!);
         }
 
         if (given is not null)
@@ -100,7 +100,7 @@ internal static class OrderExpansion
 
     // Creates an optional "first" action that was not scheduled, unless the resource is already in the state that a
     // stop or demote would produce.
-    private static PolicyAction? FirstToBe(PolicyRun run, PolicyResource resource, string wanted)
+    private static PolicyAction? CreateMissingFirst(PolicyRun run, PolicyResource resource, string wanted)
     {
         if (!TrySplit(wanted, out var task, out var intervalMs))
         {

@@ -129,7 +129,7 @@ internal sealed class OrderPropagation(PolicyRun run)
         if (first.Resource is not null && then.Resource is not null && first.Resource != then.Resource
             && !then.Resource.IsPartOf(first.Resource))
         {
-            first = Ended(first);
+            first = CompletionOf(first);
         }
 
         var changed = Changed.None;
@@ -160,7 +160,7 @@ internal sealed class OrderPropagation(PolicyRun run)
 
     /// <summary>Maps a pseudo-action of a group, clone or bundle to its completion pseudo-action, such as start to
     /// "running". For a clone with notifications, maps it to the end of the post notifications.</summary>
-    private static PolicyAction Ended(PolicyAction action)
+    private static PolicyAction CompletionOf(PolicyAction action)
     {
         if (action.Resource is not { IsPrimitive: false } clone
             || action.Key.Contains("notify", StringComparison.Ordinal))

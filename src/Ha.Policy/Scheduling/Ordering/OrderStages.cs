@@ -8,7 +8,7 @@ namespace Ha.Policy.Scheduling.Ordering;
 internal static class OrderStages
 {
     // Exceeds any realistic chain of clones that block each other.
-    private const int MostRounds = 100;
+    private const int MaxRounds = 100;
 
     public static void Apply(PolicyRun run)
     {
@@ -34,7 +34,7 @@ internal static class OrderStages
 
         DropImpossible(run);
         var isSettled = false;
-        for (var round = 0; round < MostRounds && !isSettled; round++)
+        for (var round = 0; round < MaxRounds && !isSettled; round++)
         {
             isSettled = !Settle(propagation);
         }

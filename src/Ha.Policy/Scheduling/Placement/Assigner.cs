@@ -33,7 +33,7 @@ internal sealed class Assigner(PolicyRun run)
             Assign(parent, preferred, stopIfFailed);
         }
 
-        if (resource.IsAssigned || resource.IsBeingAssigned || !DependentScores.HasRoom())
+        if (resource.IsAssigned || resource.IsBeingAssigned || !DependentScores.HasStackSpace())
         {
             return resource.AssignedTo;
         }
@@ -141,7 +141,7 @@ internal sealed class Assigner(PolicyRun run)
         if (before is not null && !Places.AnyAvailable(run, resource.Allowed))
         {
             resource.Allowed = before;
-            run.ForgetReasons(reasons, resource);
+            run.DiscardReasons(reasons, resource);
         }
     }
 
@@ -149,7 +149,7 @@ internal sealed class Assigner(PolicyRun run)
     // resource being assigned. Assigning it early for an optional colocation would bypass that mandatory one.
     private static bool MustWaitFor(PolicyResource primary, PolicyResource placed, HashSet<PolicyResource> seen)
     {
-        if (primary.IsAssigned || primary.IsBeingAssigned || !seen.Add(primary) || !DependentScores.HasRoom())
+        if (primary.IsAssigned || primary.IsBeingAssigned || !seen.Add(primary) || !DependentScores.HasStackSpace())
         {
             return false;
         }

@@ -89,6 +89,6 @@ internal static class Assignments
 
         resource.AssignedTo = null;
         node.AssignedCount--;
-        Capacities.GiveBack(node, resource);
+        Capacities.Release(node, resource);
     }
 }

@@ -86,7 +86,7 @@ internal static class BundleAssignment
             // node's connection.
             if (replica.Container?.AssignedTo is { IsRemoteKind: true, RemoteResource: { } host })
             {
-                InternalColocations.Join(
+                InternalColocations.Colocate(
                     run, "#replica-remote-with-host-remote", Scores.Infinity, remote, host, hasInfluence: true);
             }
 

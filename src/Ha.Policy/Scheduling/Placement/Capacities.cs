@@ -9,7 +9,7 @@ internal static class Capacities
 {
     public static void Take(PolicyNode node, PolicyResource resource) => Change(node.Utilization, resource, -1);
 
-    public static void GiveBack(PolicyNode node, PolicyResource resource) => Change(node.Utilization, resource, 1);
+    public static void Release(PolicyNode node, PolicyResource resource) => Change(node.Utilization, resource, 1);
 
     /// <summary>Returns a negative number if the first node has more free capacity in more utilization attributes than
     /// the second.</summary>
@@ -18,7 +18,7 @@ internal static class Capacities
         var result = 0;
         foreach (var (name, amount) in one.Utilization ?? [])
         {
-            result -= Math.Sign(amount.CompareTo(Left(other, name)));
+            result -= Math.Sign(amount.CompareTo(Remaining(other, name)));
         }
 
         foreach (var (name, amount) in other.Utilization ?? [])
@@ -83,13 +83,13 @@ internal static class Capacities
         return hasRoom ? null : freest;
     }
 
-    private static int Left(PolicyNode node, string name) => node.Utilization?.GetValueOrDefault(name) ?? 0;
+    private static int Remaining(PolicyNode node, string name) => node.Utilization?.GetValueOrDefault(name) ?? 0;
 
     private static bool Fits(PolicyNode node, Dictionary<string, int>? needs)
     {
         foreach (var (name, amount) in needs ?? [])
         {
-            if (amount > Left(node, name))
+            if (amount > Remaining(node, name))
             {
                 return false;
             }
@@ -102,7 +102,7 @@ internal static class Capacities
     {
         foreach (var (name, amount) in needs ?? [])
         {
-            var left = Left(node, name);
+            var left = Remaining(node, name);
             if (amount > left)
             {
                 var who = resource.Utilization?.GetValueOrDefault(name) == amount ? "it" : "it and what goes with it";
@@ -154,7 +154,7 @@ internal static class Capacities
         foreach (var colocation in ColocationLists.ThisWith(resource))
         {
             if (colocation.Primary != origin && colocation.Score >= Scores.Infinity
-                && ColocationScores.Bears(resource, colocation.Primary, colocation, isPreview: true)
+                && ColocationScores.EffectOf(resource, colocation.Primary, colocation, isPreview: true)
                     == ColocationEffect.Place)
             {
                 Gather(run, colocation.Primary, origin, together);
@@ -165,7 +165,7 @@ internal static class Capacities
         {
             if (colocation.Dependent != origin && colocation.Score >= Scores.Infinity
                 && (!resource.IsCollective || colocation.Dependent.IsCollective)
-                && ColocationScores.Bears(colocation.Dependent, resource, colocation, isPreview: true)
+                && ColocationScores.EffectOf(colocation.Dependent, resource, colocation, isPreview: true)
                     == ColocationEffect.Place)
             {
                 Gather(run, colocation.Dependent, origin, together);

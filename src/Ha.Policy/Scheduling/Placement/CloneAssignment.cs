@@ -25,14 +25,14 @@ internal static class CloneAssignment
             assigner.Assign(colocation.Primary, preferred, stopIfFailed);
         }
 
-        var wishes = new List<(NodeTable Before, NodeTable After)>();
+        var unpromotedScores = new List<(NodeTable Before, NodeTable After)>();
         foreach (var colocation in ColocationLists.WithThis(clone))
         {
             var before = clone.Allowed;
             DependentScores.Add(run, colocation, clone);
             if (colocation.PrimaryRole == Role.Unpromoted)
             {
-                wishes.Add((before, clone.Allowed));
+                unpromotedScores.Add((before, clone.Allowed));
             }
         }
 
@@ -41,7 +41,7 @@ internal static class CloneAssignment
         InstanceAssignment.Assign(assigner, clone, [.. clone.Children], clone.Clone!.Max, clone.Clone.NodeMax);
         if (clone.IsPromotable)
         {
-            wishes.ForEach(wish => TakeBack(clone.Allowed, wish.Before, wish.After));
+            unpromotedScores.ForEach(wish => RevertScores(clone.Allowed, wish.Before, wish.After));
             Promotion.Decide(run, clone);
         }
 
@@ -52,7 +52,7 @@ internal static class CloneAssignment
 
     // Removes the scores added by colocations with the unpromoted role. They should attract an instance to a node, but
     // not its promotion.
-    private static void TakeBack(NodeTable scores, NodeTable before, NodeTable after)
+    private static void RevertScores(NodeTable scores, NodeTable before, NodeTable after)
     {
         for (var node = 0; node < scores.Length; node++)
         {

@@ -18,7 +18,7 @@ internal static class CollectiveColocations
 
         if (clone.IsPromotable && colocation.PrimaryRole != Role.Unknown)
         {
-            if (ColocationScores.Bears(dependent, clone, colocation, isPreview: false) == ColocationEffect.Promotion)
+            if (ColocationScores.EffectOf(dependent, clone, colocation, isPreview: false) == ColocationEffect.Promotion)
             {
                 ApplyRoleToPromotion(dependent, clone, colocation);
             }
@@ -30,7 +30,7 @@ internal static class CollectiveColocations
             return;
         }
 
-        if (CanInterleave(colocation) && GoesInPairs(colocation))
+        if (CanInterleave(colocation) && AllowsInterleaving(colocation))
         {
             Interleave(run, dependent, clone, colocation);
             return;
@@ -38,7 +38,7 @@ internal static class CollectiveColocations
 
         if (colocation.Score < Scores.Infinity)
         {
-            if (IsInVain(run, dependent, clone, colocation))
+            if (IsUnsatisfiable(run, dependent, clone, colocation))
             {
                 return;
             }
@@ -64,12 +64,12 @@ internal static class CollectiveColocations
             }
         }
 
-        KeepTo(run, dependent, clone, colocation, hosts);
+        RestrictToHosts(run, dependent, clone, colocation, hosts);
     }
 
     // True if an optional anti-colocation cannot be satisfied because the clone runs on every usable node. Applying it
     // to only some instances would move the dependent between their nodes with every plan.
-    private static bool IsInVain(
+    private static bool IsUnsatisfiable(
         PolicyRun run, PolicyResource dependent, PolicyResource clone, PolicyColocation colocation)
     {
         if (colocation.Score is >= 0 or <= Scores.MinusInfinity)
@@ -108,7 +108,7 @@ internal static class CollectiveColocations
         }
 
         // A clone or bundle that is colocated with a bundle is always interleaved with its replicas.
-        if (colocation.Dependent.IsCollective && GoesInPairs(colocation))
+        if (colocation.Dependent.IsCollective && AllowsInterleaving(colocation))
         {
             Interleave(run, dependent, bundle, colocation);
             return;
@@ -135,13 +135,13 @@ internal static class CollectiveColocations
 
         if (colocation.Score >= Scores.Infinity)
         {
-            KeepTo(run, dependent, bundle, colocation, hosts);
+            RestrictToHosts(run, dependent, bundle, colocation, hosts);
         }
     }
 
     // An anti-colocation applies to all instances and is never interleaved. If each dependent avoided only one
     // instance, it would move to another instance's node with every plan.
-    private static bool GoesInPairs(PolicyColocation colocation) => colocation.Score >= 0;
+    private static bool AllowsInterleaving(PolicyColocation colocation) => colocation.Score >= 0;
 
     // With interleaving, each instance of the dependent is colocated with the primary's instance on the same node.
     private static bool CanInterleave(PolicyColocation colocation)
@@ -236,7 +236,7 @@ internal static class CollectiveColocations
         if (colocation.Score >= Scores.Infinity
             && (colocation.DependentRole != Role.Promoted || colocation.PrimaryRole != Role.Promoted))
         {
-            KeepTo(run, dependent, clone, colocation, hosts);
+            RestrictToHosts(run, dependent, clone, colocation, hosts);
         }
     }
 
@@ -314,7 +314,7 @@ internal static class CollectiveColocations
 
     // Bans the dependent from every node that matches none of the hosts, and adds the host's score to the matching
     // nodes.
-    private static void KeepTo(
+    private static void RestrictToHosts(
         PolicyRun run, PolicyResource dependent, PolicyResource primary, PolicyColocation colocation,
         List<(PolicyNode Node, int Score)> hosts)
     {

@@ -30,8 +30,8 @@ internal static class ColocationConstraints
             // A tag or template is treated as an unordered set of the resources that use it.
             UnpackSets(run, colocation,
             [
-                Loose(dependentId, dependents, colocation.ResourceRole),
-                Loose(primaryId, primaries, colocation.WithResourceRole),
+                UnorderedSet(dependentId, dependents, colocation.ResourceRole),
+                UnorderedSet(primaryId, primaries, colocation.WithResourceRole),
             ], score);
             return;
         }
@@ -52,7 +52,7 @@ internal static class ColocationConstraints
     private static IReadOnlyList<string>? Expand(PolicyRun run, string id) =>
         ConstraintTargets.Find(run, id) is not null ? null : ConstraintTargets.Expand(run, id);
 
-    private static ResourceSet Loose(string id, IReadOnlyList<string>? members, string? role) => new()
+    private static ResourceSet UnorderedSet(string id, IReadOnlyList<string>? members, string? role) => new()
     {
         Id = id,
         Members = (members ?? [id]).ToValueList(),

@@ -69,7 +69,7 @@ internal static class ColocationScores
     private static void WithPrimitive(
         PolicyRun run, PolicyResource dependent, PolicyResource primary, PolicyColocation colocation)
     {
-        switch (Bears(dependent, primary, colocation, isPreview: false))
+        switch (EffectOf(dependent, primary, colocation, isPreview: false))
         {
             case ColocationEffect.Place:
                 ApplyToPlace(run, dependent, primary, colocation);
@@ -109,7 +109,7 @@ internal static class ColocationScores
     /// <param name="primary">The primary, or one of its members or instances.</param>
     /// <param name="colocation">The colocation.</param>
     /// <param name="isPreview">True to evaluate as if neither resource had been assigned yet.</param>
-    public static ColocationEffect Bears(
+    public static ColocationEffect EffectOf(
         PolicyResource dependent, PolicyResource primary, PolicyColocation colocation, bool isPreview)
     {
         if (!isPreview && !primary.IsAssigned)

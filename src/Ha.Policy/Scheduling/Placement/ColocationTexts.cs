@@ -19,7 +19,7 @@ internal static class ColocationTexts
         PolicyRun run, PolicyResource dependent, PolicyResource primary, PolicyColocation colocation, string? wanted)
     {
         var place = primary.AssignedTo;
-        var whole = Words(dependent, primary, colocation)
+        var whole = Describe(dependent, primary, colocation)
             + (place is null ? $", and {primary.Id} is nowhere" : $", which is on {place.Name}");
         foreach (var node in run.Nodes)
         {
@@ -67,7 +67,7 @@ internal static class ColocationTexts
         };
         run.Explain(
             dependent, node, CodeOf(dependent, colocation), score ?? Scores.MinusInfinity,
-            Words(dependent, primary, colocation) + where, OriginOf(dependent, colocation));
+            Describe(dependent, primary, colocation) + where, OriginOf(dependent, colocation));
     }
 
     /// <summary>Records how the dependent's node preferences changed the primary's scores.</summary>
@@ -75,7 +75,7 @@ internal static class ColocationTexts
     /// <param name="primary">The primary.</param>
     /// <param name="colocation">The colocation.</param>
     /// <param name="before">The primary's scores before the change.</param>
-    public static void ExplainWishes(
+    public static void ExplainDependentScores(
         PolicyRun run, PolicyResource primary, PolicyColocation colocation, NodeTable before)
     {
         if (ReferenceEquals(before, primary.Allowed))
@@ -111,9 +111,9 @@ internal static class ColocationTexts
         run.ExplainPromotion(
             instance, Roles.NodeOf(instance, isCurrent: false),
             colocation.Score < 0 ? Cause.AntiColocation : Cause.ColocationWith, score,
-            run.PromotionReasons is null ? "" : Words(instance, colocation.Primary, colocation), colocation.Origin);
+            run.PromotionReasons is null ? "" : Describe(instance, colocation.Primary, colocation), colocation.Origin);
 
-    private static string Words(PolicyResource dependent, PolicyResource primary, PolicyColocation colocation)
+    private static string Describe(PolicyResource dependent, PolicyResource primary, PolicyColocation colocation)
     {
         if (!colocation.IsExplicit)
         {

@@ -12,10 +12,10 @@ internal static class DependentScores
     private const int Unusable = Scores.MinusInfinity * 100;
 
     /// <summary>The merge limit for one colocation. It exceeds what any reasonable configuration needs.</summary>
-    private const int MergesAtOnce = 20_000;
+    private const int MaxMergesPerColocation = 20_000;
 
     /// <summary>The merge limit for a whole run, which corresponds to about one second of work.</summary>
-    private const int MergesInAll = 1_000_000;
+    private const int MaxMergesPerRun = 1_000_000;
 
     /// <summary>Adds the scores of a colocation's dependent, and recursively of its dependents, to the primary's
     /// scores.</summary>
@@ -33,13 +33,13 @@ internal static class DependentScores
         };
 
         // The direct dependent is always merged. Its own dependents are merged only until the limit is reached.
-        run.MergeLimit = Math.Min(run.MergeCount + MergesAtOnce, MergesInAll);
+        run.MergeLimit = Math.Min(run.MergeCount + MaxMergesPerColocation, MaxMergesPerRun);
         var before = primary.Allowed;
         primary.Allowed = Merge(
             run, colocation.Dependent, primary, primary.Allowed, colocation, FactorOf(colocation), merge);
         if (run.Reasons is not null)
         {
-            ColocationTexts.ExplainWishes(run, primary, colocation, before);
+            ColocationTexts.ExplainDependentScores(run, primary, colocation, before);
         }
 
         run.MergeLimit = int.MaxValue;
@@ -65,7 +65,7 @@ internal static class DependentScores
 
     /// <summary>Returns true if enough stack is left to recurse further. Colocation chains can be arbitrarily
     /// long.</summary>
-    public static bool HasRoom() => RuntimeHelpers.TryEnsureSufficientExecutionStack();
+    public static bool HasStackSpace() => RuntimeHelpers.TryEnsureSufficientExecutionStack();
 
     /// <summary>Adds a source resource's scores, and recursively those of the resources colocated with it, to a score
     /// table.</summary>
@@ -82,7 +82,7 @@ internal static class DependentScores
         PolicyRun run, PolicyResource source, PolicyResource target, NodeTable? nodes, PolicyColocation? colocation,
         float factor, ScoreMerge merge)
     {
-        if (source.IsBeingMerged || !HasRoom())
+        if (source.IsBeingMerged || !HasStackSpace())
         {
             return nodes ?? source.Allowed.Copy();
         }

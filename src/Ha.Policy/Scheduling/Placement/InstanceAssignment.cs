@@ -30,8 +30,8 @@ internal static class InstanceAssignment
                 break;
             }
 
-            if (OwnNode(instance, perNode) is { } node
-                && AssignToOwn(assigner, instance, node, maximumPerNode, maximum - assigned))
+            if (KeepableNode(instance, perNode) is { } node
+                && AssignToCurrent(assigner, instance, node, maximumPerNode, maximum - assigned))
             {
                 assigned++;
             }
@@ -72,7 +72,7 @@ internal static class InstanceAssignment
 
     // Returns the instance's current node if the instance is healthy and the node has fewer than its share of
     // instances.
-    private static PolicyNode? OwnNode(PolicyResource instance, int perNode)
+    private static PolicyNode? KeepableNode(PolicyResource instance, int perNode)
     {
         if (instance.IsAssigned || Places.Current(instance) is not { } node || instance.HasFailed
             || !Places.CanRun(node))
@@ -86,7 +86,7 @@ internal static class InstanceAssignment
 
     // Tries to keep an instance on its current node. If another node scores higher, a slot there is reserved for some
     // instance and the current node is tried again. The best nodes thus get instances with as few moves as possible.
-    private static bool AssignToOwn(
+    private static bool AssignToCurrent(
         Assigner assigner, PolicyResource instance, PolicyNode own, int maximumPerNode, int available)
     {
         BanUnavailable(assigner.Run, instance, maximumPerNode);
@@ -142,8 +142,8 @@ internal static class InstanceAssignment
         var assigned = 0;
         foreach (var instance in instances)
         {
-            if (assigned < available && OwnNode(instance, maximumPerNode) is { } node
-                && ChoosesOwn(assigner, instance, node, maximumPerNode))
+            if (assigned < available && KeepableNode(instance, maximumPerNode) is { } node
+                && ChoosesCurrent(assigner, instance, node, maximumPerNode))
             {
                 assigned++;
             }
@@ -152,7 +152,7 @@ internal static class InstanceAssignment
         return assigned;
     }
 
-    private static bool ChoosesOwn(Assigner assigner, PolicyResource instance, PolicyNode own, int maximumPerNode)
+    private static bool ChoosesCurrent(Assigner assigner, PolicyResource instance, PolicyNode own, int maximumPerNode)
     {
         var parent = instance.Parent!;
         var counted = parent.Allowed;
@@ -199,7 +199,7 @@ internal static class InstanceAssignment
         foreach (var (resource, table) in saved)
         {
             resource.Allowed = table.Copy();
-            run.ForgetReasons(reasons, resource);
+            run.DiscardReasons(reasons, resource);
         }
     }
 

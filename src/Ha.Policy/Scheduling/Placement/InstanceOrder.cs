@@ -123,7 +123,7 @@ internal static class InstanceOrder
             return rightScore.CompareTo(leftScore);
         }
 
-        return right.FirstScore.CompareTo(left.FirstScore);
+        return right.InitialScore.CompareTo(left.InitialScore);
     }
 
     // Returns the score of an instance's current node after adding the scores of the resources colocated with the
@@ -131,7 +131,7 @@ internal static class InstanceOrder
     private static int WithColocations(PolicyRun run, PolicyResource instance, PolicyNode node)
     {
         var table = new NodeTable(run.Nodes.Count);
-        table.Set(node.Index, node.FirstScore);
+        table.Set(node.Index, node.InitialScore);
         foreach (var colocation in ColocationLists.ThisWith(instance))
         {
             table = DependentScores.Merge(

@@ -22,7 +22,7 @@ internal static class InternalColocations
         {
             for (var index = 1; index < resource.Children.Count; index++)
             {
-                Join(run, "#group-members", Scores.Infinity, resource.Children[index], resource.Children[index - 1],
+                Colocate(run, "#group-members", Scores.Infinity, resource.Children[index], resource.Children[index - 1],
                     resource.Children[index].IsCritical);
             }
         }
@@ -33,7 +33,7 @@ internal static class InternalColocations
             {
                 if (replica.Ip is { } ip && replica.Container is { } container)
                 {
-                    Join(run, "#ip-with-container", Scores.Infinity, ip, container, hasInfluence: true);
+                    Colocate(run, "#ip-with-container", Scores.Infinity, ip, container, hasInfluence: true);
                 }
             }
         }
@@ -73,7 +73,7 @@ internal static class InternalColocations
                 var score = NodeAttributes.IsBundled(resource) && resource.RemoteNode is not null
                     ? Preferred
                     : Scores.Infinity;
-                Join(run, "#resource-with-container", score, resource, launcher, hasInfluence: true);
+                Colocate(run, "#resource-with-container", score, resource, launcher, hasInfluence: true);
             }
         }
 
@@ -114,7 +114,7 @@ internal static class InternalColocations
     }
 
     /// <summary>Adds an implicit colocation.</summary>
-    public static void Join(
+    public static void Colocate(
         PolicyRun run, string id, int score, PolicyResource dependent, PolicyResource primary, bool hasInfluence) =>
         ColocationLists.Register(run, new PolicyColocation
         {

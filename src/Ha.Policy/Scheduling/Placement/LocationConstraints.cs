@@ -72,7 +72,7 @@ internal static class LocationConstraints
     }
 
     /// <summary>Returns true if a pattern selects the resource. A leading "!" negates the pattern.</summary>
-    public static bool Fits(string pattern, string resource) =>
+    public static bool Matches(string pattern, string resource) =>
         Compile(pattern.StartsWith('!') ? pattern[1..] : pattern) is { } expression
         && expression.IsMatch(resource) != pattern.StartsWith('!');
 
@@ -127,7 +127,7 @@ internal static class LocationConstraints
     private static void Collect(PolicyRun run, PolicyLocation location, Rule rule, string[]? submatches)
     {
         var resource = location.Resource;
-        var looksAtNode = RuleEvaluator.LooksAtNode(rule);
+        var dependsOnNode = RuleEvaluator.DependsOnNode(rule);
         RuleOutcome? same = null;
         var scoreAttribute = rule.ScoreAttribute;
         foreach (var node in run.Nodes)
@@ -139,7 +139,7 @@ internal static class LocationConstraints
             }
 
             var outcome = same ?? RuleEvaluator.Evaluate(rule, input);
-            if (!looksAtNode)
+            if (!dependsOnNode)
             {
                 same = outcome;
             }
@@ -152,7 +152,7 @@ internal static class LocationConstraints
             if (outcome.Holds)
             {
                 // A node that lacks the score-attribute is banned.
-                var score = IsClosed(resource, node) ? Scores.MinusInfinity
+                var score = IsReservedForBundle(resource, node) ? Scores.MinusInfinity
                     : scoreAttribute is null ? ScoreOf(rule.Score)
                     : Scores.Parse(AttributeOf(resource, node, scoreAttribute), Scores.MinusInfinity);
                 location.Nodes.Add((node, score));
@@ -161,7 +161,7 @@ internal static class LocationConstraints
     }
 
     // A rule may match every node, but a bundle's guest nodes are reserved for the bundle's own resources.
-    private static bool IsClosed(PolicyResource resource, PolicyNode node) =>
+    private static bool IsReservedForBundle(PolicyResource resource, PolicyNode node) =>
         NodeAttributes.IsOfBundle(node) && !NodeAttributes.IsBundled(resource);
 
     private static RuleInput InputFor(
@@ -177,7 +177,7 @@ internal static class LocationConstraints
 
     // With container-attribute-target=host, a resource in a container reads the attribute from the container's host.
     private static string? AttributeOf(PolicyResource resource, PolicyNode node, string name) =>
-        NodeAttributes.Of(node, name, NodeAttributes.IsHostAsked(resource), isAssigned: false);
+        NodeAttributes.Of(node, name, NodeAttributes.UsesHostAttributes(resource), isAssigned: false);
 
     private static PolicyLocation New(
         string id, PolicyResource resource, string? role, DiscoveryMode discovery, Origin origin) => new()
@@ -193,7 +193,7 @@ internal static class LocationConstraints
     };
 
     // Returns a note for constraints that Pacemaker's move and ban commands create and leave in the configuration.
-    private static string LeftOf(string id) =>
+    private static string LeftoverNote(string id) =>
         id.StartsWith("cli-ban-", StringComparison.Ordinal) ? ", which an earlier ban left behind"
         : id.StartsWith("cli-prefer-", StringComparison.Ordinal) ? ", which an earlier move left behind"
         : "";
@@ -218,7 +218,7 @@ internal static class LocationConstraints
             }
             else
             {
-                var text = location.Code != Cause.Move ? $"{location.Id}{LeftOf(location.Id)}"
+                var text = location.Code != Cause.Move ? $"{location.Id}{LeftoverNote(location.Id)}"
                     : $"a person moves it {(score < 0 ? "away from" : "to")} {node.Name}";
                 run.Explain(location.Resource, node, location.Code, score, text, location.Origin);
             }

@@ -10,7 +10,7 @@ internal static class NodeAttributes
 
     /// <summary>Returns true if the resource uses the host's attributes instead of the guest node's
     /// (container-attribute-target=host).</summary>
-    public static bool IsHostAsked(PolicyResource resource) =>
+    public static bool UsesHostAttributes(PolicyResource resource) =>
         resource.Meta.GetValueOrDefault("container-attribute-target") == "host";
 
     /// <summary>Returns an attribute of a node or of its container's host.</summary>
@@ -33,7 +33,7 @@ internal static class NodeAttributes
     /// <summary>Returns the attribute value that a colocation compares. A bundled resource counts as running on its
     /// container's host.</summary>
     public static string? ForColocation(PolicyNode node, string name, PolicyResource resource) =>
-        node.IsGuest && ((IsBundled(resource) && IsOfBundle(node)) || IsHostAsked(resource))
+        node.IsGuest && ((IsBundled(resource) && IsOfBundle(node)) || UsesHostAttributes(resource))
             ? Of(node, name, ofHost: true, isAssigned: true)
             : node.Attribute(name);
 

@@ -26,7 +26,7 @@ internal static class NodeCriteria
 
         foreach (var resource in run.Resources)
         {
-            Stick(run, resource);
+            ApplyStickiness(run, resource);
         }
 
         foreach (var resource in run.Resources)
@@ -34,7 +34,7 @@ internal static class NodeCriteria
             foreach (var node in run.Nodes)
             {
                 BanAfterFailures(run, resource, node);
-                KeepToExclusive(run, resource, node);
+                ApplyExclusiveDiscovery(run, resource, node);
             }
         }
     }
@@ -127,13 +127,13 @@ internal static class NodeCriteria
             ? since
             : run.Now;
 
-    private static void Stick(PolicyRun run, PolicyResource resource)
+    private static void ApplyStickiness(PolicyRun run, PolicyResource resource)
     {
         if (!resource.IsPrimitive)
         {
             foreach (var child in resource.Children)
             {
-                Stick(run, child);
+                ApplyStickiness(run, child);
             }
 
             return;
@@ -167,7 +167,7 @@ internal static class NodeCriteria
         }
 
         // Ignore a fail count that is about to be cleared.
-        if (!IsToBeForgotten(run, resource, node) && IsThresholdReached(run, resource, node, out var banned))
+        if (!IsFailCountExpired(run, resource, node) && IsThresholdReached(run, resource, node, out var banned))
         {
             var why = FailureTexts.Threshold(run, resource, node);
             Locations.ApplyNow(
@@ -175,7 +175,7 @@ internal static class NodeCriteria
         }
     }
 
-    private static bool IsToBeForgotten(PolicyRun run, PolicyResource resource, PolicyNode node)
+    private static bool IsFailCountExpired(PolicyRun run, PolicyResource resource, PolicyNode node)
     {
         foreach (var forgotten in run.ExpiredFailCounts)
         {
@@ -188,7 +188,7 @@ internal static class NodeCriteria
         return false;
     }
 
-    private static void KeepToExclusive(PolicyRun run, PolicyResource resource, PolicyNode node)
+    private static void ApplyExclusiveDiscovery(PolicyRun run, PolicyResource resource, PolicyNode node)
     {
         if (!resource.HasExclusiveDiscovery && !resource.Top().HasExclusiveDiscovery)
         {
@@ -197,7 +197,7 @@ internal static class NodeCriteria
 
         foreach (var child in resource.Children)
         {
-            KeepToExclusive(run, child, node);
+            ApplyExclusiveDiscovery(run, child, node);
         }
 
         var table = resource.Allowed;

@@ -29,7 +29,7 @@ internal static class NodeHealth
 
             foreach (var resource in run.Resources)
             {
-                if ((score > 0 || !resource.IsHealthIgnored) && !IsClosed(resource, node))
+                if ((score > 0 || !resource.IsHealthIgnored) && !IsReservedForBundle(resource, node))
                 {
                     Locations.Add(
                         run, resource, node, score, strategy, Cause.NodeUnhealthy,
@@ -42,7 +42,7 @@ internal static class NodeHealth
 
     // Skip a bundle's guest nodes for other resources. Otherwise a health score such as node-health-base would allow
     // every resource on them.
-    private static bool IsClosed(PolicyResource resource, PolicyNode node) =>
+    private static bool IsReservedForBundle(PolicyResource resource, PolicyNode node) =>
         NodeAttributes.IsOfBundle(node) && !NodeAttributes.IsBundled(resource);
 
     private static int Of(PolicyRun run, PolicyNode node, string strategy)
@@ -63,7 +63,7 @@ internal static class NodeHealth
 
     /// <summary>Returns "RED" or "YELLOW" according to the node's worst health attribute; null if the node is healthy
     /// or health is not tracked.</summary>
-    public static string? ColourOf(PolicyRun run, PolicyNode node)
+    public static string? ColorOf(PolicyRun run, PolicyNode node)
     {
         var strategy = run.Options.HealthStrategy.ToLowerInvariant();
         if (strategy is "none" or "")

@@ -18,7 +18,7 @@ internal static class Promotion
 
         foreach (var instance in clone.Children)
         {
-            Weigh(run, clone, instance);
+            ComputePriority(run, clone, instance);
         }
 
         Sort(run, clone);
@@ -33,11 +33,11 @@ internal static class Promotion
 
     // Computes an instance's promotion priority from its promotion score and the location and colocation constraints
     // for the promoted role.
-    private static void Weigh(PolicyRun run, PolicyResource clone, PolicyResource instance)
+    private static void ComputePriority(PolicyRun run, PolicyResource clone, PolicyResource instance)
     {
         if (Roles.Of(instance, isCurrent: true) == Role.Started)
         {
-            LowerCurrent(instance);
+            MarkUnpromoted(instance);
         }
 
         if (Roles.NodeOf(instance, isCurrent: false) is not { } chosen)
@@ -68,7 +68,7 @@ internal static class Promotion
         instance.PromotionPriority = next == Role.Promoted ? Scores.Infinity : instance.Priority;
     }
 
-    private static void LowerCurrent(PolicyResource resource)
+    private static void MarkUnpromoted(PolicyResource resource)
     {
         if (resource.Role == Role.Started)
         {
@@ -77,7 +77,7 @@ internal static class Promotion
 
         foreach (var child in resource.Children)
         {
-            LowerCurrent(child);
+            MarkUnpromoted(child);
         }
     }
 
@@ -195,13 +195,13 @@ internal static class Promotion
             : null;
         if (node is null)
         {
-            KeepDown(instance);
+            KeepUnpromoted(instance);
             return;
         }
 
         if (instance.Role < Role.Promoted && !run.HasQuorum && run.Options.NoQuorum == QuorumPolicy.Freeze)
         {
-            KeepDown(instance);
+            KeepUnpromoted(instance);
             return;
         }
 
@@ -244,7 +244,7 @@ internal static class Promotion
             : node;
     }
 
-    private static void KeepDown(PolicyResource resource)
+    private static void KeepUnpromoted(PolicyResource resource)
     {
         if (resource.NextRole is Role.Started or Role.Unknown)
         {
@@ -255,7 +255,7 @@ internal static class Promotion
 
         foreach (var child in resource.Children)
         {
-            KeepDown(child);
+            KeepUnpromoted(child);
         }
     }
 

@@ -40,7 +40,7 @@ internal static class PromotionScores
 
     // A newly started daemon has no promotion scores yet. An instance that it found promoted stays promoted until the
     // agent has had time to set its score, so a daemon restart causes no failover.
-    private static bool IsBeingTold(PolicyRun run, PolicyResource instance, PolicyNode node)
+    private static bool IsAwaitingScore(PolicyRun run, PolicyResource instance, PolicyNode node)
     {
         if (!run.IsLive || instance.Role != Role.Promoted || !instance.ActiveOn.Contains(node)
             || instance.MustDemoteOn.Contains(node)
@@ -49,7 +49,7 @@ internal static class PromotionScores
             return false;
         }
 
-        var end = since + Ha.Policy.Live.LiveInput.ProgramGraceSeconds;
+        var end = since + Ha.Policy.Live.LiveInput.DaemonGraceSeconds;
         run.Recheck(end, "a new program's promotion scores");
         return run.Now < end;
     }
@@ -77,16 +77,16 @@ internal static class PromotionScores
             return null;
         }
 
-        var ofHost = NodeAttributes.IsHostAsked(instance);
+        var ofHost = NodeAttributes.UsesHostAttributes(instance);
         var name = instance.HistoryId == instance.Source.Id ? instance.Id : instance.HistoryId;
         var text = NodeAttributes.Of(node, Prefix + name, ofHost, isAssigned: true);
         if (text is null && !instance.IsGloballyUnique)
         {
-            text = NodeAttributes.Of(node, Prefix + Bare(instance.Id), ofHost, isAssigned: true);
+            text = NodeAttributes.Of(node, Prefix + WithoutInstanceNumber(instance.Id), ofHost, isAssigned: true);
         }
 
         return text is not null ? Scores.Parse(text, 0)
-            : IsBeingTold(run, instance, node) ? Scores.Infinity
+            : IsAwaitingScore(run, instance, node) ? Scores.Infinity
             : null;
     }
 
@@ -102,7 +102,7 @@ internal static class PromotionScores
         if (!instance.IsGloballyUnique)
         {
             var top = instance.Top();
-            var name = Bare(instance.Id);
+            var name = WithoutInstanceNumber(instance.Id);
             var active = ActiveOn(top, name, node);
             if (active == instance || (active is null && IsKnown(top, name, node)))
             {
@@ -118,7 +118,7 @@ internal static class PromotionScores
     {
         if (resource.IsPrimitive)
         {
-            return resource.ActiveOn.Contains(node) && Bare(resource.Id) == name ? resource : null;
+            return resource.ActiveOn.Contains(node) && WithoutInstanceNumber(resource.Id) == name ? resource : null;
         }
 
         foreach (var child in resource.Children)
@@ -136,7 +136,7 @@ internal static class PromotionScores
     {
         if (resource.IsPrimitive)
         {
-            return resource.KnownOn?.Has(node) == true && Bare(resource.Id) == name;
+            return resource.KnownOn?.Has(node) == true && WithoutInstanceNumber(resource.Id) == name;
         }
 
         foreach (var child in resource.Children)
@@ -163,7 +163,7 @@ internal static class PromotionScores
         return false;
     }
 
-    private static string Bare(string id)
+    private static string WithoutInstanceNumber(string id)
     {
         var at = id.LastIndexOf(':');
         if (at <= 0)

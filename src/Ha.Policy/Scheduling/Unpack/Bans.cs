@@ -65,7 +65,7 @@ internal static class Bans
     {
         if (!resource.Allowed.Has(node.Index))
         {
-            resource.Allowed.Set(node.Index, node.FirstScore);
+            resource.Allowed.Set(node.Index, node.InitialScore);
         }
 
         resource.Allowed.Add(node.Index, score);

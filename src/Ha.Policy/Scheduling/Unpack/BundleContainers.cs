@@ -10,7 +10,7 @@ namespace Ha.Policy.Scheduling.Unpack;
 internal static class BundleContainers
 {
     private const string KeyFile = "/etc/pacemaker/authkey";
-    private const string LogFolder = "/var/log/pacemaker/bundles";
+    private const string LogDirectory = "/var/log/pacemaker/bundles";
     private const string RemoteProgram = "/usr/sbin/pacemaker-remoted";
 
     /// <summary>Returns the <c>--add-host</c> options that give each container the names and addresses of all
@@ -138,7 +138,7 @@ internal static class BundleContainers
         StringBuilder text, StringBuilder folders, Bundle bundle, BundleReplica replica, Mount mount)
     {
         var source = mount.Source;
-        if (mount.IsFolderPerReplica)
+        if (mount.IsDirectoryPerReplica)
         {
             source = string.Create(CultureInfo.InvariantCulture, $"{source}/{bundle.Id}-{replica.Number}");
             folders.Append(folders.Length > 0 ? "," : "").Append(source);
@@ -179,7 +179,7 @@ internal static class BundleContainers
         if (bundle.Child is not null)
         {
             yield return new Mount(KeyFile, KeyFile, null, false);
-            yield return new Mount(LogFolder, "/var/log", null, true);
+            yield return new Mount(LogDirectory, "/var/log", null, true);
         }
     }
 
@@ -200,5 +200,5 @@ internal static class BundleContainers
         }
     }
 
-    private readonly record struct Mount(string Source, string Target, string? Options, bool IsFolderPerReplica);
+    private readonly record struct Mount(string Source, string Target, string? Options, bool IsDirectoryPerReplica);
 }

@@ -122,10 +122,10 @@ internal static class BundleReading
     private static int ReplicaCountOf(Bundle bundle)
     {
         // A higher count is assumed to be a typo.
-        const int Most = 300;
+        const int MaxReplicas = 300;
         var promoted = PromotedMaxOf(bundle);
         var count = ValueText.Number(bundle.Container.GetValueOrDefault("replicas"), promoted > 0 ? promoted : 1);
-        return Math.Clamp(count, 1, Most);
+        return Math.Clamp(count, 1, MaxReplicas);
     }
 
     private static string NameOf(Bundle bundle, int number) =>
@@ -182,7 +182,7 @@ internal static class BundleReading
         var name = NameOf(bundle, replica.Number);
         var node = run.FindNode(name)!;
         replica.Node = node;
-        reading.TakeForBundle(node);
+        reading.ReserveForBundle(node);
         reading.NodeCount++;
         var address = replica.IpAddress.Length > 0 ? replica.IpAddress : "#uname";
         var port = bundle.Network?.GetValueOrDefault("control-port") ?? DefaultPort;

@@ -7,7 +7,7 @@ namespace Ha.Policy.Scheduling.Unpack;
 internal static class CloneReading
 {
     // Caps clone-max, unless the cluster has more nodes. A higher value is assumed to be a typo.
-    private const int Most = 300;
+    private const int MaxInstances = 300;
 
     /// <summary>Reads a clone's settings from its meta attributes.</summary>
     /// <param name="run">The scheduler run.</param>
@@ -27,7 +27,7 @@ internal static class CloneReading
             settings.PromotedNodeMax = CountOf(meta, "promoted-node-max", "master-node-max", 1);
         }
 
-        settings.Max = Math.Min(Math.Max(Most, nodeCount), CountOf(meta, "clone-max", null, Math.Max(1, nodeCount)));
+        settings.Max = Math.Min(Math.Max(MaxInstances, nodeCount), CountOf(meta, "clone-max", null, Math.Max(1, nodeCount)));
         settings.NodeMax = CountOf(meta, "clone-node-max", null, 1);
         settings.Min = CountOf(meta, "clone-min", null, 0);
         settings.IsNotifying = BooleanText.Parse(meta.GetValueOrDefault("notify"), false);

@@ -62,7 +62,7 @@ internal static class FailureExpiry
         if (!isExpired && isLastFailure && entry.Digest is not null
             && (entry.Operation is Tasks.Start or Tasks.Monitor))
         {
-            if (BundleNames.DependsOnPlace(run, resource))
+            if (BundleAddresses.DependsOnPlacement(run, resource))
             {
                 run.DeferredFailures.Add((resource, node, entry));
             }

@@ -18,7 +18,7 @@ internal static class HistoryOutcome
 
         CheckLostNode(run, resource, node);
         var effective = node.IsUnclean ? FailureResponse.Ignore
-            : response == FailureResponse.Fence && FencedInVain.Is(run, resource, node) ? FailureResponse.Block
+            : response == FailureResponse.Fence && FenceLoopGuard.IsLooping(run, resource, node) ? FailureResponse.Block
             : response;
         Respond(reading, resource, node, effective);
         if (resource.HasFailed && resource.RemoteNode is { IsUnclean: true } remote)

@@ -21,7 +21,7 @@ internal sealed class HistoryReading(PolicyRun run, ResourceReading resources)
         var hasRead = false;
         foreach (var state in run.Cib.Status.Nodes)
         {
-            if (NodeStates.Find(run, state) is not { IsHistoryRead: false } node || (!isLast && !Counts(node)))
+            if (NodeStates.Find(run, state) is not { IsHistoryRead: false } node || (!isLast && !IsReady(node)))
             {
                 continue;
             }
@@ -58,7 +58,7 @@ internal sealed class HistoryReading(PolicyRun run, ResourceReading resources)
 
     // Remote and guest nodes are ready once their connection is known to be started. Without fencing, offline nodes are
     // skipped, so that active clone instances get the lower instance numbers.
-    private bool Counts(PolicyNode node)
+    private bool IsReady(PolicyNode node)
     {
         var connection = node.RemoteResource;
         if (node.IsGuest)

@@ -31,7 +31,7 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
 
         var isMasked = StatusFacts.IsMaskedProbe(entry) && !HistoryOutcome.IsInBundle(resource);
         var isExpired = FailureExpiry.Check(this, entry);
-        var judged = Judge(entry, isMasked, isExpired);
+        var judged = Classify(entry, isMasked, isExpired);
         if (isExpired && judged.WasUnexpected)
         {
             // Reschedule the recurring operation, so that the failure is reported again if it persists.
@@ -42,8 +42,8 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
 
             // In a running cluster, only expired monitor failures are skipped. After a failed start or stop the
             // resource may be active, however old the failure is.
-            var isLook = entry.Operation == Tasks.Monitor || !Run.IsLive;
-            if (isLook && (entry.Interval == TimeSpan.Zero || node is { IsOnline: true, IsUnclean: false }))
+            var canSkip = entry.Operation == Tasks.Monitor || !Run.IsLive;
+            if (canSkip && (entry.Interval == TimeSpan.Zero || node is { IsOnline: true, IsUnclean: false }))
             {
                 return;
             }
@@ -77,7 +77,7 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
         }
     }
 
-    private void ReadFailure(HistoryEntry entry, Judgement judged)
+    private void ReadFailure(HistoryEntry entry, ClassifiedResult judged)
     {
         if (judged.Status == OperationStatus.NotConnected && resource is { RemoteNode: not null, IsManaged: true })
         {
@@ -112,7 +112,7 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
     }
 
     // Classifies a result by comparing the agent's exit code with the expected one.
-    private Judgement Judge(HistoryEntry entry, bool isMasked, bool isExpired)
+    private ClassifiedResult Classify(HistoryEntry entry, bool isMasked, bool isExpired)
     {
         var isProbe = IsProbe(entry);
         var expected = entry.ExpectedExitCode;
@@ -130,12 +130,12 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
         var wasUnexpected = entry.ExitCode != expected;
         if (isMasked)
         {
-            return new Judgement(OperationStatus.Done, 7, expected, wasUnexpected);
+            return new ClassifiedResult(OperationStatus.Done, 7, expected, wasUnexpected);
         }
 
         if (entry.Status is not (OperationStatus.Done or OperationStatus.Error))
         {
-            return new Judgement(entry.Status, exitCode, expected, wasUnexpected);
+            return new ClassifiedResult(entry.Status, exitCode, expected, wasUnexpected);
         }
 
         var isFailure = expected < 0 ? exitCode != 0 : exitCode != expected;
@@ -154,7 +154,7 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
             // Any other exit code is a failure, even if a recorded simulation lists it as expected.
             _ => OperationStatus.Error,
         };
-        return new Judgement(status, exitCode, expected, wasUnexpected);
+        return new ClassifiedResult(status, exitCode, expected, wasUnexpected);
     }
 
     private OperationStatus NotRunning()
@@ -261,7 +261,7 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
         }
     }
 
-    private void Fail(HistoryEntry entry, Judgement judged, FailureResponse response)
+    private void Fail(HistoryEntry entry, ClassifiedResult judged, FailureResponse response)
     {
         _lastFailure = entry;
         Record(entry);
@@ -275,7 +275,7 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
             case Tasks.Stop:
                 Bans.Add(
                     Run, resource, node, Cause.StopFailedBlocked,
-                    Run.Reasons is null ? "" : FailureTexts.What(entry), entry.Origin);
+                    Run.Reasons is null ? "" : FailureTexts.Describe(entry), entry.Origin);
                 break;
             case Tasks.MigrateTo:
                 MigrationHistory.ReadFailureTo(this, entry);
@@ -328,7 +328,7 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
                 resource.NextRoleReason = "failure";
             }
 
-            Bans.AddEverywhere(Run, BannedPart(), Cause.OnFailStop, text, entry.Origin);
+            Bans.AddEverywhere(Run, ResourceToBan(), Cause.OnFailStop, text, entry.Origin);
         }
     }
 
@@ -336,7 +336,7 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
     private void Ban(HistoryEntry entry, bool isEverywhere = false)
     {
         var (code, text) = FailureTexts.Ban(entry, resource.Source is Primitive { Agent.Class: "ha" });
-        Bans.Add(Run, BannedPart(), isEverywhere ? null : node, code, text, entry.Origin);
+        Bans.Add(Run, ResourceToBan(), isEverywhere ? null : node, code, text, entry.Origin);
     }
 
     // Raises the role to at least Started, so that recovery stops the resource first.
@@ -352,7 +352,7 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
         FailureSettings.Of(Run, resource, entry.Operation, entry.Interval);
 
     // Instances of an anonymous clone are interchangeable, so a ban applies to the whole clone.
-    private PolicyResource BannedPart() => resource.IsGloballyUnique ? resource : resource.Top();
+    private PolicyResource ResourceToBan() => resource.IsGloballyUnique ? resource : resource.Top();
 
     private void Record(HistoryEntry entry)
     {
@@ -375,5 +375,6 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
     private static bool IsProbe(HistoryEntry entry) =>
         entry.Operation == Tasks.Monitor && entry.Interval == TimeSpan.Zero;
 
-    private readonly record struct Judgement(OperationStatus Status, int ExitCode, int Expected, bool WasUnexpected);
+    private readonly record struct ClassifiedResult(
+        OperationStatus Status, int ExitCode, int Expected, bool WasUnexpected);
 }

@@ -10,7 +10,7 @@ internal static class NodeStates
 {
     /// <summary>The attribute that marks a node that disappeared during shutdown, before it had stopped all its
     /// resources. Used only in a running cluster.</summary>
-    public const string CutShort = "shutdown-cut-short";
+    public const string IncompleteShutdown = "shutdown-cut-short";
 
     private const string InMembership = "peer is no longer part of the cluster";
 
@@ -224,11 +224,12 @@ internal static class NodeStates
     // to or from it. A node that was stopping its resources for shutdown or fencing is treated as in standby instead.
     private static void SetPending(PolicyRun run, PolicyNode node)
     {
-        var goesOn = run.IsLive && node.Attribute(CutShort) is null && !run.Cib.Status.Fencing.Any(record =>
+        var keepsRunning = run.IsLive && node.Attribute(IncompleteShutdown) is null
+            && !run.Cib.Status.Fencing.Any(record =>
             record is { State: FencingState.Pending, Action: not "on" } && record.Target == node.Name);
         node.IsPending = true;
-        node.IsInMaintenance |= goesOn;
-        node.IsStandby |= !goesOn;
+        node.IsInMaintenance |= keepsRunning;
+        node.IsStandby |= !keepsRunning;
     }
 
     // The node was not expected to be up, so if it is partly up, it is treated as joining.

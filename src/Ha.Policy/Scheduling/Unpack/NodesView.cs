@@ -43,7 +43,7 @@ internal static class NodesView
     }
 
     /// <summary>Returns the unconfigured nodes that come from bundles and from removed connections.</summary>
-    public static IEnumerable<PolicyNode> LaterNodesOf(PolicyRun run) =>
+    public static IEnumerable<PolicyNode> ImplicitNodesOf(PolicyRun run) =>
         run.Cib.Configuration.Resources.SelectMany(BundleReading.NodeNamesOf)
             .Concat(run.FormerConnections)
             .Select(run.FindNode)

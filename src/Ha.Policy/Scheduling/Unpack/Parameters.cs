@@ -12,7 +12,7 @@ internal static class Parameters
     /// parents. The result is cached and must not be modified.</summary>
     public static IReadOnlyDictionary<string, string> Of(PolicyRun run, PolicyResource resource, PolicyNode? node)
     {
-        var key = node is not null && LooksAtNode(resource) ? node.Index : AnyNode;
+        var key = node is not null && DependsOnNode(resource) ? node.Index : AnyNode;
         var cache = resource.ParameterCache ??= [];
         if (!cache.TryGetValue(key, out var values))
         {
@@ -57,13 +57,13 @@ internal static class Parameters
         }
     }
 
-    private static bool LooksAtNode(PolicyResource resource)
+    private static bool DependsOnNode(PolicyResource resource)
     {
         for (var owner = resource; owner is not null; owner = owner.Parent)
         {
             foreach (var set in owner.Source.Parameters)
             {
-                if (set.Rule is { } rule && RuleEvaluator.LooksAtNode(rule))
+                if (set.Rule is { } rule && RuleEvaluator.DependsOnNode(rule))
                 {
                     return true;
                 }

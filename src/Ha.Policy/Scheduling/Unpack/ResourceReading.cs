@@ -9,7 +9,7 @@ internal sealed class ResourceReading
 {
     private readonly PolicyRun _run;
     private readonly Dictionary<string, Template> _templates = new(StringComparer.Ordinal);
-    private readonly HashSet<PolicyNode> _laterNodes;
+    private readonly HashSet<PolicyNode> _implicitNodes;
 
     public ResourceReading(PolicyRun run, int nodesBeforeBundles)
     {
@@ -20,7 +20,7 @@ internal sealed class ResourceReading
             _templates.TryAdd(template.Id, template);
         }
 
-        _laterNodes = [.. NodesView.LaterNodesOf(run)];
+        _implicitNodes = [.. NodesView.ImplicitNodesOf(run)];
     }
 
     /// <summary>The number of nodes known so far, which is the default for clone-max. Reading a bundle adds its guest
@@ -127,7 +127,7 @@ internal sealed class ResourceReading
 
         if (!isSound)
         {
-            Forget(resource);
+            Unregister(resource);
         }
 
         return isSound ? resource : null;
@@ -195,7 +195,7 @@ internal sealed class ResourceReading
             _run.HasRemoteNodes = true;
 
             // Allow the removed resources that are added later on this node.
-            _laterNodes.Remove(node);
+            _implicitNodes.Remove(node);
         }
 
         return resource;
@@ -222,9 +222,9 @@ internal sealed class ResourceReading
         {
             foreach (var node in _run.Nodes)
             {
-                if (!_laterNodes.Contains(node))
+                if (!_implicitNodes.Contains(node))
                 {
-                    table.Set(node.Index, node.FirstScore);
+                    table.Set(node.Index, node.InitialScore);
                 }
             }
         }
@@ -233,9 +233,9 @@ internal sealed class ResourceReading
     }
 
     /// <summary>Reserves a node for a bundle, banning the resources that were already allowed on it.</summary>
-    public void TakeForBundle(PolicyNode node)
+    public void ReserveForBundle(PolicyNode node)
     {
-        _laterNodes.Add(node);
+        _implicitNodes.Add(node);
         foreach (var resource in _run.Resources)
         {
             foreach (var each in PolicyRun.AllOf(resource))
@@ -321,7 +321,7 @@ internal sealed class ResourceReading
         LinkNode(_run, resource);
     }
 
-    private void Forget(PolicyResource resource)
+    private void Unregister(PolicyResource resource)
     {
         foreach (var each in PolicyRun.AllOf(resource))
         {
@@ -330,7 +330,7 @@ internal sealed class ResourceReading
 
         if (resource.Bundle?.Child is { } inner)
         {
-            Forget(inner);
+            Unregister(inner);
         }
     }
 

@@ -18,7 +18,7 @@ public sealed record BuiltInAgent
     public required AgentMetadata Metadata { get; init; }
 
     /// <summary>Creates the agent. If it is disposable, it is disposed when the daemon exits.</summary>
-    public required Func<AgentSurroundings, IResourceAgents> Make { get; init; }
+    public required Func<AgentContext, IResourceAgents> Create { get; init; }
 
     /// <summary>Validates the agent's resources in a configuration file, beyond the generic checks of parameter names
     /// and types.</summary>

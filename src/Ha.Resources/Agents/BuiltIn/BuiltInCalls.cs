@@ -14,8 +14,8 @@ public sealed class BuiltInCalls(IReadOnlyDictionary<string, IResourceAgents> ag
     internal TimeSpan Grace { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Creates the given built-in agents with the daemon's services.</summary>
-    public static BuiltInCalls Of(IEnumerable<BuiltInAgent> all, AgentSurroundings surroundings) =>
-        new(all.ToDictionary(agent => agent.Type, agent => agent.Make(surroundings), StringComparer.Ordinal));
+    public static BuiltInCalls Of(IEnumerable<BuiltInAgent> all, AgentContext surroundings) =>
+        new(all.ToDictionary(agent => agent.Type, agent => agent.Create(surroundings), StringComparer.Ordinal));
 
     /// <summary>Disposes the agents. The services that they started keep running, and the next daemon process adopts
     /// them.</summary>
@@ -39,9 +39,9 @@ public sealed class BuiltInCalls(IReadOnlyDictionary<string, IResourceAgents> ag
 
         if (_hanging.TryGetValue(request.ResourceId, out var earlier))
         {
-            if (!await IsOver(earlier, request.Timeout))
+            if (!await CompletesWithin(earlier, request.Timeout))
             {
-                return Late(request, "an earlier operation still hangs");
+                return TimedOut(request, "an earlier operation still hangs");
             }
 
             _hanging.TryRemove(request.ResourceId, out _);
@@ -49,22 +49,22 @@ public sealed class BuiltInCalls(IReadOnlyDictionary<string, IResourceAgents> ag
 
         // Run on the thread pool, so that an agent that blocks synchronously does not block the caller.
         var work = Task.Run(() => agent.Run(request, cancel), CancellationToken.None);
-        if (!await IsOver(work, request.Timeout + Grace))
+        if (!await CompletesWithin(work, request.Timeout + Grace))
         {
             _hanging[request.ResourceId] = work;
-            return Late(request, "it hangs");
+            return TimedOut(request, "it hangs");
         }
 
         return await work;
     }
 
-    private static async Task<bool> IsOver(Task work, TimeSpan limit)
+    private static async Task<bool> CompletesWithin(Task work, TimeSpan limit)
     {
         await work.WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return work.IsCompleted;
     }
 
-    private static AgentResult Late(AgentRequest request, string why) => new(
+    private static AgentResult TimedOut(AgentRequest request, string why) => new(
         OperationStatus.Timeout, 1,
         $"{request.Action} took longer than {request.Timeout.TotalSeconds:0.#} s: {why}; does a disk or a mount not answer?",
         request.Timeout);

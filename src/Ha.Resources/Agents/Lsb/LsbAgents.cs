@@ -13,10 +13,10 @@ namespace Ha.Resources.Agents.Lsb;
 /// <param name="groups">The resources' cgroups; null if cgroups are not used.</param>
 public sealed class LsbAgents(
     string folder, OperationJournal? journal = null, Action<LogLevel, string>? log = null,
-    ResourceGroups? groups = null) : IResourceAgents
+    ResourceCgroups? groups = null) : IResourceAgents
 {
     /// <summary>The directory of the init scripts on most systems.</summary>
-    public const string DefaultFolder = "/etc/init.d";
+    public const string DefaultDirectory = "/etc/init.d";
 
     /// <summary>True if a usable init script with this name exists.</summary>
     public bool Has(string type) => AgentPaths.Find(folder, type).Error.Length == 0;
@@ -52,25 +52,25 @@ public sealed class LsbAgents(
         };
         if (journal is not null)
         {
-            await journal.Settle(request.ResourceId, cancel);
+            await journal.WaitForLeftovers(request.ResourceId, cancel);
         }
 
-        var speech = new AgentSpeech(request, log);
+        var stderr = new AgentStderr(request, log);
         var end = await ChildProcess.Run(
             path, [path, action], environment, "", request.Timeout, cancel, ChildProcess.KeptBytes, journal,
-            request.ResourceId, speech, groups?.Open(request));
+            request.ResourceId, stderr, groups?.Open(request));
         var result = end switch
         {
             { SpawnError: not 0 } => AgentPaths.NotSpawned(path, end.SpawnError),
             { TimedOut: true } => new AgentResult(
-                OperationStatus.Timeout, 1, ResourceGroups.WhenLate(action, request.Timeout, end), end.Took),
+                OperationStatus.Timeout, 1, ResourceCgroups.TimeoutReason(action, request.Timeout, end), end.Took),
             { Signal: not 0 } => new AgentResult(
                 OperationStatus.Error, 1, $"the script was ended by signal {end.Signal}", end.Took),
             _ => new AgentResult(
-                OperationStatus.Done, CodeOf(action, end.ExitCode), speech.ReasonOf(CodeOf(action, end.ExitCode)),
+                OperationStatus.Done, CodeOf(action, end.ExitCode), stderr.ReasonOf(CodeOf(action, end.ExitCode)),
                 end.Took),
         };
-        return groups?.Ends(request, result) ?? result;
+        return groups?.AfterOperation(request, result) ?? result;
     }
 
     /// <summary>Converts an init script's exit code to an OCF exit code. For all actions except status, codes 0 to 7

@@ -56,7 +56,7 @@ public sealed class AgentDescriptions(string ocfRoot, string fenceFolder, string
             ["OCF_RESOURCE_PROVIDER"] = agent.Provider ?? "heartbeat",
             ["OCF_RESOURCE_INSTANCE"] = agent.Type,
         };
-        var description = await Ask(agent, path, [path, "meta-data"], environment, "", timeout, cancel);
+        var description = await RunMetadataAction(agent, path, [path, "meta-data"], environment, "", timeout, cancel);
         return description is AgentDescription.Known known
             ? known with { Warnings = known.Warnings.AddRange(ToolPaths.Missing(path, File.Exists)) } : description;
     }
@@ -66,7 +66,7 @@ public sealed class AgentDescriptions(string ocfRoot, string fenceFolder, string
         var (path, error, code) = AgentPaths.Find(fenceFolder, agent.Type);
         return error.Length > 0
             ? Missing(error, code)
-            : await Ask(agent, path, [path, "-o", "metadata"], s_environment, "action=metadata\n", timeout, cancel);
+            : await RunMetadataAction(agent, path, [path, "-o", "metadata"], s_environment, "action=metadata\n", timeout, cancel);
     }
 
     private AgentDescription OfScript(AgentName agent)
@@ -94,7 +94,7 @@ public sealed class AgentDescriptions(string ocfRoot, string fenceFolder, string
         };
     }
 
-    private static async Task<AgentDescription> Ask(
+    private static async Task<AgentDescription> RunMetadataAction(
         AgentName agent, string path, string[] arguments, Dictionary<string, string> environment, string input,
         TimeSpan timeout, CancellationToken cancel)
     {
@@ -107,7 +107,7 @@ public sealed class AgentDescriptions(string ocfRoot, string fenceFolder, string
                 $"{path} did not describe itself within {timeout.TotalSeconds:0.###} s and was killed"),
             { ExitCode: not 0 } => new AgentDescription.Unreadable(
                 $"{path} ended with exit code {end.ExitCode} when it was asked what it is"),
-            { IsCut: true } => new AgentDescription.Unreadable(
+            { IsTruncated: true } => new AgentDescription.Unreadable(
                 $"{path} describes itself in more than {AgentMetadataXml.MaxCharacters} bytes"),
             _ => AgentMetadataXml.TryRead(agent, end.Output, out var metadata, out var error)
                 ? new AgentDescription.Known(metadata!)

@@ -7,7 +7,7 @@ namespace Ha.Resources.Agents.Metadata;
 /// /usr/sbin/attrd_updater).</summary>
 internal static partial class ToolPaths
 {
-    private const int MostCharacters = 1 << 20;
+    private const int MaxCharacters = 1 << 20;
 
     /// <summary>Returns a warning for each hard-coded helper command that is missing.</summary>
     /// <param name="agent">The agent's path.</param>
@@ -16,7 +16,7 @@ internal static partial class ToolPaths
     {
         try
         {
-            return new FileInfo(agent).Length > MostCharacters ? [] : MissingIn(File.ReadAllText(agent), isThere);
+            return new FileInfo(agent).Length > MaxCharacters ? [] : MissingIn(File.ReadAllText(agent), isThere);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -28,7 +28,7 @@ internal static partial class ToolPaths
     /// source.</summary>
     public static IReadOnlyList<string> MissingIn(string text, Func<string, bool> isThere) =>
     [
-        .. Whole().Matches(text).Select(match => match.Groups[1].Value).Distinct(StringComparer.Ordinal)
+        .. HardCodedPath().Matches(text).Select(match => match.Groups[1].Value).Distinct(StringComparer.Ordinal)
             .Where(path => !isThere(path))
             .Select(path => $"its agent calls {path}, which is not here; link it: ln -s /run/ha/tools/{Path.GetFileName(path)} {path}"),
     ];
@@ -36,5 +36,5 @@ internal static partial class ToolPaths
     [GeneratedRegex(
         @"^[^#\n]*(?<![\w/.}])(/usr/sbin/(?:attrd_updater|crm_(?:attribute|master|resource|node|mon)|cibadmin|stonith_admin))\b",
         RegexOptions.Multiline)]
-    private static partial Regex Whole();
+    private static partial Regex HardCodedPath();
 }

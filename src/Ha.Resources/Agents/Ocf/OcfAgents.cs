@@ -20,7 +20,7 @@ namespace Ha.Resources.Agents.Ocf;
 /// <param name="groups">The resources' cgroups; null if cgroups are not used.</param>
 public sealed partial class OcfAgents(
     string root, string toolFolder, ValueMap<string> toolVariables = default, OperationJournal? journal = null,
-    Action<LogLevel, string>? log = null, ResourceGroups? groups = null)
+    Action<LogLevel, string>? log = null, ResourceCgroups? groups = null)
     : IResourceAgents
 {
     /// <summary>OCF_ROOT on most systems.</summary>
@@ -38,27 +38,27 @@ public sealed partial class OcfAgents(
             return AgentResult.NotRun(code, error);
         }
 
-        if (Variables(request, out var environment) is { Length: > 0 } bad)
+        if (BuildEnvironment(request, out var environment) is { Length: > 0 } bad)
         {
             return AgentResult.NotRun(2, bad);
         }
 
         if (journal is not null)
         {
-            await journal.Settle(request.ResourceId, cancel);
+            await journal.WaitForLeftovers(request.ResourceId, cancel);
         }
 
-        var speech = new AgentSpeech(request, log);
+        var stderr = new AgentStderr(request, log);
         var end = await ChildProcess.Run(
             path, [path, request.Action], environment, "", request.Timeout, cancel, ChildProcess.KeptBytes, journal,
-            request.ResourceId, speech, groups?.Open(request));
-        var result = ResultOf(request, path, end, speech);
-        return groups?.Ends(request, result) ?? result;
+            request.ResourceId, stderr, groups?.Open(request));
+        var result = ResultOf(request, path, end, stderr);
+        return groups?.AfterOperation(request, result) ?? result;
     }
 
     /// <summary>Builds an agent's environment, which inherits nothing from the daemon's. Returns an error message if a
     /// parameter is invalid, otherwise empty.</summary>
-    internal string Variables(AgentRequest request, out Dictionary<string, string> environment)
+    internal string BuildEnvironment(AgentRequest request, out Dictionary<string, string> environment)
     {
         environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {
@@ -73,8 +73,8 @@ public sealed partial class OcfAgents(
             ["OCF_RESOURCE_INSTANCE"] = request.ResourceId,
             ["OCF_RESOURCE_TYPE"] = request.Agent.Type,
             ["OCF_RESOURCE_PROVIDER"] = request.Agent.Provider ?? "heartbeat",
-            ["OCF_EXIT_REASON_PREFIX"] = AgentSpeech.ReasonPrefix,
-            ["OCF_RESKEY_crm_feature_set"] = PacemakerLikeness.FeatureSet,
+            ["OCF_EXIT_REASON_PREFIX"] = AgentStderr.ReasonPrefix,
+            ["OCF_RESKEY_crm_feature_set"] = EmulatedPacemaker.FeatureSet,
         };
         foreach (var (name, value) in toolVariables)
         {
@@ -107,7 +107,7 @@ public sealed partial class OcfAgents(
         return "";
     }
 
-    private static AgentResult ResultOf(AgentRequest request, string path, ChildEnd end, AgentSpeech speech)
+    private static AgentResult ResultOf(AgentRequest request, string path, ChildResult end, AgentStderr stderr)
     {
         if (end.SpawnError != 0)
         {
@@ -117,12 +117,13 @@ public sealed partial class OcfAgents(
         if (end.TimedOut)
         {
             return new AgentResult(
-                OperationStatus.Timeout, 1, ResourceGroups.WhenLate(request.Action, request.Timeout, end), end.Took);
+                OperationStatus.Timeout, 1, ResourceCgroups.TimeoutReason(request.Action, request.Timeout, end),
+                end.Took);
         }
 
         return end.Signal != 0
             ? new AgentResult(OperationStatus.Error, 1, $"the agent was ended by signal {end.Signal}", end.Took)
-            : new AgentResult(OperationStatus.Done, end.ExitCode, speech.ReasonOf(end.ExitCode), end.Took);
+            : new AgentResult(OperationStatus.Done, end.ExitCode, stderr.ReasonOf(end.ExitCode), end.Took);
     }
 
     private static string Milliseconds(TimeSpan span) =>

@@ -4,23 +4,23 @@ namespace Ha.Resources.Agents.Systemd;
 /// <c>Restart=</c> setting, and <c>Requires=</c> starts it only when the daemon's unit starts.</summary>
 /// <param name="unit">The unit's name.</param>
 /// <param name="runFolder">/run, or a substitute for it.</param>
-public sealed class NeededUnit(string unit, string runFolder = SystemdBus.DefaultRunFolder)
+public sealed class NeededUnit(string unit, string runFolder = SystemdBus.DefaultRunDirectory)
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(5);
 
     /// <summary>Periodically restarts the unit if it is down, until the daemon exits.</summary>
     /// <param name="isMissed">Returns true while the daemon needs the unit and the unit appears to be down.</param>
     /// <param name="interval">How often to check.</param>
-    /// <param name="say">Logs what was done.</param>
+    /// <param name="log">Logs what was done.</param>
     /// <param name="end">Ends the loop when it completes.</param>
-    public async Task Keep(Func<bool> isMissed, TimeSpan interval, Action<string> say, Task end)
+    public async Task Supervise(Func<bool> isMissed, TimeSpan interval, Action<string> log, Task end)
     {
         using var timer = new PeriodicTimer(interval);
         while (!end.IsCompleted && await timer.WaitForNextTickAsync())
         {
             if (isMissed() && await Ensure() is { Length: > 0 } done)
             {
-                say(done);
+                log(done);
             }
         }
     }
@@ -30,7 +30,7 @@ public sealed class NeededUnit(string unit, string runFolder = SystemdBus.Defaul
     public async Task<string> Ensure()
     {
         using var bus = new SystemdBus(runFolder);
-        if (!bus.IsThere)
+        if (!bus.IsAvailable)
         {
             return "";
         }

@@ -34,10 +34,10 @@ public static class OwnUnit
     /// <param name="needed">A unit that the daemon cannot work without, or null. If it is also being stopped or
     /// restarted, a restart is reported as a stop.</param>
     /// <returns>The kind of job, within one second.</returns>
-    public static async Task<OwnUnitJob> Job(string runFolder = SystemdBus.DefaultRunFolder, string? needed = null)
+    public static async Task<OwnUnitJob> Job(string runFolder = SystemdBus.DefaultRunDirectory, string? needed = null)
     {
         using var bus = new SystemdBus(runFolder);
-        if (!bus.IsThere)
+        if (!bus.IsAvailable)
         {
             return OwnUnitJob.NoSystemd;
         }

@@ -7,14 +7,14 @@ namespace Ha.Resources.Agents.Systemd;
 /// connection breaks, as it does when systemd re-executes or the bus restarts, the agent reconnects within the
 /// operation's timeout and rereads the unit's state, so missed signals do no harm.</summary>
 /// <param name="runFolder">/run, or a substitute for it.</param>
-public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunFolder) : IResourceAgents, IDisposable
+public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunDirectory) : IResourceAgents, IDisposable
 {
     /// <summary>The maximum number of jobs that one operation may submit. More than one is normally needed only after a
     /// lost connection.</summary>
     private const int MaxJobs = 8;
 
     /// <summary>How often a unit's state is reread when no signal arrives.</summary>
-    private static readonly TimeSpan s_lookInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan s_retryDelay = TimeSpan.FromMilliseconds(100);
 
@@ -27,9 +27,9 @@ public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunFolder)
 
     /// <summary>Called with a resource's ID when its unit changes state unexpectedly, so that a monitor runs
     /// immediately. It must not block.</summary>
-    public Action<string> Happened
+    public Action<string> OnUnitChanged
     {
-        set => _watch.Happened = value;
+        set => _watch.OnUnitChanged = value;
     }
 
     /// <inheritdoc/>
@@ -44,22 +44,22 @@ public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunFolder)
                 OperationStatus.Error, 6, $"'{SafeText.Of(request.Agent.Type)}' cannot be the name of a unit", TimeSpan.Zero);
         }
 
-        if (!_bus.IsThere)
+        if (!_bus.IsAvailable)
         {
             return AgentResult.NotRun(5, $"systemd does not run here: {runFolder}/systemd is not there");
         }
 
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(request.Timeout);
-        var isToStay = request is { Action: OperationName.Monitor, Interval.Ticks: 0 } && !IsUnmanaged(
+        var keepStopped = request is { Action: OperationName.Monitor, Interval.Ticks: 0 } && !IsUnmanaged(
             request.ResourceId);
         if (request.Action != OperationName.Monitor)
         {
-            _watch.Forget(request.ResourceId);
+            _watch.Unwatch(request.ResourceId);
         }
 
-        var run = new UnitRun(_bus, runFolder, request.Action, unit, isToStay, limit.Token);
-        var answer = await Follow(run, limit.Token);
+        var run = new UnitRun(_bus, runFolder, request.Action, unit, keepStopped, limit.Token);
+        var answer = await RunWithRetry(run, limit.Token);
         cancel.ThrowIfCancellationRequested();
         if (answer is { ExitCode: 0 } && request.Action is not (OperationName.Stop or "validate-all")
             && await _bus.Connect(limit.Token) is { Connection: { } connection })
@@ -70,7 +70,7 @@ public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunFolder)
         var took = Stopwatch.GetElapsedTime(start);
         return answer switch
         {
-            null when run.WhenLate() is { } late =>
+            null when run.ResultOnTimeout() is { } late =>
                 new AgentResult(OperationStatus.Done, late.ExitCode, late.Reason, took),
             null => new AgentResult(
                 OperationStatus.Timeout, 1,
@@ -98,9 +98,9 @@ public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunFolder)
             return [];
         }
 
-        return UnitAdvice.Of(new UnitSurroundings(
+        return UnitAdvice.Of(new UnitDependents(
             unit, await All(unit.Triggers), await All(unit.WantedBy),
-            await _bus.IsEmpty(connection, name, path, limit.Token)));
+            await _bus.IsNoOpService(connection, name, path, limit.Token)));
 
         async Task<ValueList<UnitState>> All(ValueList<string> names)
         {
@@ -124,11 +124,11 @@ public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunFolder)
     public void Dispose() => _bus.Dispose();
 
     // Retries on new connections until the operation has a result or times out.
-    private static async Task<UnitStep.Answer?> Follow(UnitRun run, CancellationToken limit)
+    private static async Task<UnitStep.Answer?> RunWithRetry(UnitRun run, CancellationToken limit)
     {
         while (!limit.IsCancellationRequested)
         {
-            if (await run.OnOneConnection(s_lookInterval, MaxJobs) is { } answer)
+            if (await run.OnOneConnection(s_pollInterval, MaxJobs) is { } answer)
             {
                 return answer;
             }

@@ -9,7 +9,7 @@ namespace Ha.Resources.Agents.Systemd;
 internal sealed class SystemdBus(string runFolder) : IDisposable
 {
     /// <summary>The default directory for runtime state, which contains systemd's sockets.</summary>
-    public const string DefaultRunFolder = "/run";
+    public const string DefaultRunDirectory = "/run";
 
     private const string Name = "org.freedesktop.systemd1";
     private const string ManagerPath = "/org/freedesktop/systemd1";
@@ -32,7 +32,7 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
     private string BusSocket => Path.Combine(runFolder, "dbus/system_bus_socket");
 
     /// <summary>True if systemd is running on this host or is starting.</summary>
-    public bool IsThere => Directory.Exists(Path.Combine(runFolder, "systemd/system"))
+    public bool IsAvailable => Directory.Exists(Path.Combine(runFolder, "systemd/system"))
         || File.Exists(PrivateSocket) || File.Exists(BusSocket);
 
     /// <summary>Returns the shared connection, reconnecting if it has broken. Concurrent callers share one connection
@@ -85,7 +85,7 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
     /// <param name="path">The unit's object path.</param>
     public async Task<UnitReply<string>> JobKind(DbusConnection connection, string path, CancellationToken cancel)
     {
-        switch (await AllOf(connection, path, UnitInterface, cancel))
+        switch (await GetAllProperties(connection, path, UnitInterface, cancel))
         {
             case UnitReply<Dictionary<string, DbusValue>>.Answered unit:
                 if (unit.Value.GetValueOrDefault("Job") is not DbusValue.Structure
@@ -95,7 +95,7 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
                 }
 
                 // An error here means that the job has finished in the meantime, which counts as no job.
-                return await AllOf(connection, job.Value, JobInterface, cancel) switch
+                return await GetAllProperties(connection, job.Value, JobInterface, cancel) switch
                 {
                     UnitReply<Dictionary<string, DbusValue>>.Answered all =>
                         new UnitReply<string>.Answered(TextOf(all.Value, "JobType")),
@@ -117,7 +117,7 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
     public async Task<UnitReply<UnitState>> Read(
         DbusConnection connection, string unit, string path, CancellationToken cancel)
     {
-        switch (await AllOf(connection, path, UnitInterface, cancel))
+        switch (await GetAllProperties(connection, path, UnitInterface, cancel))
         {
             case UnitReply<Dictionary<string, DbusValue>>.Answered all:
                 var state = StateOf(unit, all.Value);
@@ -135,15 +135,16 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
 
     /// <summary>Returns systemd's unit search path in order of precedence, or an empty list if the query
     /// fails.</summary>
-    public async Task<ValueList<string>> Folders(DbusConnection connection, CancellationToken cancel) =>
-        await AllOf(connection, ManagerPath, ManagerInterface, cancel)
+    public async Task<ValueList<string>> UnitSearchPath(DbusConnection connection, CancellationToken cancel) =>
+        await GetAllProperties(connection, ManagerPath, ManagerInterface, cancel)
             is UnitReply<Dictionary<string, DbusValue>>.Answered all ? TextsOf(all.Value, "UnitPath") : [];
 
     /// <summary>True if the unit is a service that stays active without running anything: a oneshot with
     /// RemainAfterExit whose ExecStart is absent or only runs <c>true</c>.</summary>
-    public async Task<bool> IsEmpty(DbusConnection connection, string unit, string path, CancellationToken cancel) =>
+    public async Task<bool> IsNoOpService(
+        DbusConnection connection, string unit, string path, CancellationToken cancel) =>
         unit.EndsWith(".service", StringComparison.Ordinal)
-        && await AllOf(connection, path, UnitNames.InterfaceOf(unit), cancel)
+        && await GetAllProperties(connection, path, UnitNames.InterfaceOf(unit), cancel)
             is UnitReply<Dictionary<string, DbusValue>>.Answered { Value: var all }
         && TextOf(all, "Type") == "oneshot"
         && all.GetValueOrDefault("RemainAfterExit") is DbusValue.Number { Bits: 1 }
@@ -289,7 +290,7 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
         return (connection, "");
     }
 
-    private static async Task<UnitReply<Dictionary<string, DbusValue>>> AllOf(
+    private static async Task<UnitReply<Dictionary<string, DbusValue>>> GetAllProperties(
         DbusConnection connection, string path, string type, CancellationToken cancel)
     {
         switch (await connection.Call(Name, path, PropertiesInterface, "GetAll", [DbusValue.Of(type)], cancel))
@@ -300,7 +301,7 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
                 {
                     if (item is DbusValue.Entry { Key: DbusValue.Text name } entry)
                     {
-                        all[name.Value] = entry.Content.Bare();
+                        all[name.Value] = entry.Content.Unwrap();
                     }
                 }
 
@@ -318,7 +319,7 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
         DbusConnection connection, UnitState state, string path, CancellationToken cancel)
     {
         var type = UnitNames.InterfaceOf(state.Name);
-        return type.Length > 0 && await AllOf(connection, path, type, cancel)
+        return type.Length > 0 && await GetAllProperties(connection, path, type, cancel)
             is UnitReply<Dictionary<string, DbusValue>>.Answered own
             ? state with
             {

@@ -16,30 +16,30 @@ internal sealed class SystemdScopes(string runFolder) : IDisposable
 
     /// <summary>The retry interval while an old, empty scope with the same name still exists. systemd removes that
     /// scope by itself, but the signal for it may not arrive.</summary>
-    private static readonly TimeSpan s_askInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan s_retryInterval = TimeSpan.FromMilliseconds(20);
 
     private static readonly DbusValue[] s_none = [];
 
     private readonly SystemdBus _bus = new(runFolder);
 
     /// <summary>True if systemd is running on this host.</summary>
-    public bool IsThere => _bus.IsThere;
+    public bool IsAvailable => _bus.IsAvailable;
 
     /// <summary>Creates a scope for a process, and blocks until the process is in it.</summary>
     /// <param name="unit">The scope's name.</param>
     /// <param name="resource">The resource ID, for the scope's description.</param>
     /// <param name="limits">The memory and task limits of the scope.</param>
     /// <returns>False if systemd did not create the scope in time.</returns>
-    public bool Make(string unit, string resource, int process, ResourceLimits limits, TimeSpan timeout)
+    public bool Create(string unit, string resource, int process, ResourceLimits limits, TimeSpan timeout)
     {
         using var limit = new CancellationTokenSource(timeout < s_limit ? timeout : s_limit);
-        return Make(unit, PropertiesOf(resource, process, limits), limit.Token).GetAwaiter().GetResult();
+        return Create(unit, PropertiesOf(resource, process, limits), limit.Token).GetAwaiter().GetResult();
     }
 
     /// <summary>Closes the connection to systemd. Existing scopes are unaffected.</summary>
     public void Dispose() => _bus.Dispose();
 
-    private async Task<bool> Make(string unit, ValueList<DbusValue> properties, CancellationToken limit)
+    private async Task<bool> Create(string unit, ValueList<DbusValue> properties, CancellationToken limit)
     {
         while (!limit.IsCancellationRequested)
         {
@@ -64,7 +64,7 @@ internal sealed class SystemdScopes(string runFolder) : IDisposable
                     return await IsDone(connection, watch, job.Value, limit);
                 case UnitReply<string>.Refused refused
                     when refused.Name.EndsWith(".UnitExists", StringComparison.Ordinal):
-                    await watch.Wait(s_askInterval, limit);
+                    await watch.Wait(s_retryInterval, limit);
                     break;
                 default:
                     return false;

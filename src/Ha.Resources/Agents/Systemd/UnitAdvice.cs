@@ -6,7 +6,7 @@ namespace Ha.Resources.Agents.Systemd;
 /// <param name="Triggers">The socket, timer and path units that activate it.</param>
 /// <param name="Starters">The units that want or require it.</param>
 /// <param name="IsEmpty">True if it stays active without running anything.</param>
-internal sealed record UnitSurroundings(
+internal sealed record UnitDependents(
     UnitState Unit, ValueList<UnitState> Triggers, ValueList<UnitState> Starters, bool IsEmpty);
 
 /// <summary>Pure checks for systemd settings that keep the cluster from controlling a unit exclusively, with advice on
@@ -16,7 +16,7 @@ internal static class UnitAdvice
     private const string PostgresInstance = "postgresql@";
 
     /// <summary>Returns one sentence for each setting that the administrator should change.</summary>
-    public static ValueList<string> Of(UnitSurroundings around)
+    public static ValueList<string> Of(UnitDependents around)
     {
         var unit = around.Unit;
         var advice = new List<string>();

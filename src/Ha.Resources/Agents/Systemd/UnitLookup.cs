@@ -24,7 +24,7 @@ internal static class UnitLookup
             switch (await bus.Read(connection, unit, path, cancel))
             {
                 case UnitReply<UnitState>.Answered { Value.Load: "not-found" }:
-                    name = OwnerOf(unit, await bus.Folders(connection, cancel));
+                    name = OwnerOf(unit, await bus.UnitSearchPath(connection, cancel));
                     break;
                 case UnitReply<UnitState>.Answered answered:
                     name = answered.Value.Name;
@@ -51,7 +51,8 @@ internal static class UnitLookup
         {
             return folders.Where(Directory.Exists)
                 .SelectMany(folder => new DirectoryInfo(folder).EnumerateFiles("*" + Path.GetExtension(alias)))
-                .Where(file => file is { LinkTarget: null, Length: < MaxFileBytes } && Gives(file.FullName, alias))
+                .Where(
+                    file => file is { LinkTarget: null, Length: < MaxFileBytes } && DeclaresAlias(file.FullName, alias))
                 .Select(file => file.Name)
                 .FirstOrDefault() ?? alias;
         }
@@ -61,7 +62,7 @@ internal static class UnitLookup
         }
     }
 
-    private static bool Gives(string file, string alias) => File.ReadLines(file).Any(line =>
+    private static bool DeclaresAlias(string file, string alias) => File.ReadLines(file).Any(line =>
         line.StartsWith("Alias=", StringComparison.Ordinal)
         && line["Alias=".Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries)
             .Contains(alias, StringComparer.Ordinal));

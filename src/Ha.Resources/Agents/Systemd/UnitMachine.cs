@@ -10,10 +10,10 @@ internal abstract record UnitProgress
     }
 
     /// <summary>No job has been submitted, or the submitted job may have been lost with the connection.</summary>
-    public sealed record Fresh : UnitProgress;
+    public sealed record NotSubmitted : UnitProgress;
 
     /// <summary>The job has been submitted and has not finished.</summary>
-    public sealed record Asked(string Job) : UnitProgress;
+    public sealed record Submitted(string Job) : UnitProgress;
 
     /// <summary>The job has finished.</summary>
     /// <param name="Result">systemd's job result: done, canceled, timeout, failed, dependency, skipped and so
@@ -52,16 +52,16 @@ internal static class UnitMachine
     /// <param name="progress">The state of the operation's job.</param>
     public static UnitStep Next(string action, UnitState unit, UnitProgress progress) => action switch
     {
-        OperationName.Monitor or "status" => Look(unit),
+        OperationName.Monitor or "status" => Probe(unit),
         OperationName.Start or "restart" or "reload" => Start(action, unit, progress),
         OperationName.Stop => Stop(unit, progress),
-        "validate-all" => Missing(unit) ?? new UnitStep.Answer(OcfExit.Ok, ""),
+        "validate-all" => CheckInstalled(unit) ?? new UnitStep.Answer(OcfExit.Ok, ""),
         _ => new UnitStep.Answer(OcfExit.Unimplemented, $"a unit of systemd has no action {SafeText.Of(action)}"),
     };
 
     /// <summary>Returns success if an operation other than stop timed out only because the unit is reloading. Otherwise
     /// returns null, and the operation counts as timed out.</summary>
-    public static UnitStep.Answer? WhenLate(string action, UnitState unit) =>
+    public static UnitStep.Answer? ResultOnTimeout(string action, UnitState unit) =>
         action != OperationName.Stop && unit.Active is "reloading" or "refreshing" ? new UnitStep.Answer(OcfExit.Ok, "") : null;
 
     /// <summary>Describes a unit for messages: its state, result and main process.</summary>
@@ -71,26 +71,26 @@ internal static class UnitMachine
         + (unit.Result.Length > 0 && unit.Result != "success" ? $", result {unit.Result}" : "")
         + (unit.MainProcess != 0 ? $", main process {unit.MainProcess}" : "");
 
-    private static UnitStep Look(UnitState unit) => unit.Active switch
+    private static UnitStep Probe(UnitState unit) => unit.Active switch
     {
         "active" => new UnitStep.Answer(OcfExit.Ok, ""),
         "activating" or "deactivating" or "reloading" or "refreshing" => s_wait,
-        "inactive" => Missing(unit) ?? new UnitStep.Answer(OcfExit.NotRunning, ""),
+        "inactive" => CheckInstalled(unit) ?? new UnitStep.Answer(OcfExit.NotRunning, ""),
         "failed" => new UnitStep.Answer(OcfExit.NotRunning, Show(unit)),
         _ => new UnitStep.Answer(OcfExit.Failed, Show(unit)),
     };
 
     private static UnitStep Start(string action, UnitState unit, UnitProgress progress)
     {
-        if (progress is UnitProgress.Asked)
+        if (progress is UnitProgress.Submitted)
         {
             return s_wait;
         }
 
-        if (progress is UnitProgress.Fresh)
+        if (progress is UnitProgress.NotSubmitted)
         {
             var isUp = action == OperationName.Start && unit is { Active: "active", HasJob: false };
-            if (unit.Active is "inactive" or "failed" && Missing(unit) is { } missing)
+            if (unit.Active is "inactive" or "failed" && CheckInstalled(unit) is { } missing)
             {
                 return missing;
             }
@@ -119,19 +119,19 @@ internal static class UnitMachine
 
     private static UnitStep Stop(UnitState unit, UnitProgress progress) => (unit.Active, progress) switch
     {
-        ("failed", UnitProgress.Fresh or UnitProgress.Ended) when unit.MainProcess != 0 =>
+        ("failed", UnitProgress.NotSubmitted or UnitProgress.Ended) when unit.MainProcess != 0 =>
             new UnitStep.Answer(OcfExit.Failed, $"{Show(unit)}, which does not end"),
         ("inactive" or "failed", UnitProgress.Ended) => new UnitStep.Answer(OcfExit.Ok, ""),
-        ("inactive" or "failed", UnitProgress.Fresh) when !unit.HasJob => new UnitStep.Answer(OcfExit.Ok, ""),
-        (_, UnitProgress.Fresh) => new UnitStep.Submit("StopUnit"),
-        (_, UnitProgress.Asked) or ("deactivating", _) => s_wait,
+        ("inactive" or "failed", UnitProgress.NotSubmitted) when !unit.HasJob => new UnitStep.Answer(OcfExit.Ok, ""),
+        (_, UnitProgress.NotSubmitted) => new UnitStep.Submit("StopUnit"),
+        (_, UnitProgress.Submitted) or ("deactivating", _) => s_wait,
         ("activating", UnitProgress.Ended { Result: "done" }) => new UnitStep.Submit("StopUnit"),
         (_, UnitProgress.Ended ended) =>
             new UnitStep.Answer(OcfExit.Failed, $"{Show(unit)}; the job ended with: {SafeText.Of(ended.Result)}"),
         _ => s_wait,
     };
 
-    private static UnitStep.Answer? Missing(UnitState unit) => unit.Load switch
+    private static UnitStep.Answer? CheckInstalled(UnitState unit) => unit.Load switch
     {
         "not-found" => new UnitStep.Answer(
             OcfExit.NotInstalled, $"systemd has no unit {unit.Name} here: is its package installed?"),

@@ -7,13 +7,13 @@ internal static partial class UnitNames
 {
     private const int MaxLength = 255;
 
-    private static readonly string[] s_endings = [".service", ".socket", ".mount", ".timer", ".path", ".target"];
+    private static readonly string[] s_suffixes = [".service", ".socket", ".mount", ".timer", ".path", ".target"];
 
     /// <summary>Returns the unit name for an agent type, appending ".service" if it has no known suffix. Returns null
     /// if the name is invalid.</summary>
     public static string? Of(string type)
     {
-        var name = s_endings.Any(ending => type.EndsWith(ending, StringComparison.Ordinal)) ? type : type + ".service";
+        var name = s_suffixes.Any(ending => type.EndsWith(ending, StringComparison.Ordinal)) ? type : type + ".service";
         return name.Length <= MaxLength && Allowed().IsMatch(name) && !name.Contains("@.", StringComparison.Ordinal)
             ? name
             : null;

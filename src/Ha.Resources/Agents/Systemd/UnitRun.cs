@@ -8,43 +8,43 @@ namespace Ha.Resources.Agents.Systemd;
 /// <param name="runFolder">/run.</param>
 /// <param name="action">The action, such as start, stop or monitor.</param>
 /// <param name="named">The unit's name in the cluster configuration, which may be an alias.</param>
-/// <param name="isToStay">True if a unit that is found stopped must stay stopped, so that its trigger units are stopped
-/// too.</param>
+/// <param name="keepStopped">True if a unit that is found stopped must stay stopped, so that its trigger units are
+/// stopped too.</param>
 /// <param name="limit">Canceled when the operation times out.</param>
 internal sealed class UnitRun(
-    SystemdBus bus, string runFolder, string action, string named, bool isToStay, CancellationToken limit)
+    SystemdBus bus, string runFolder, string action, string named, bool keepStopped, CancellationToken limit)
 {
     // The configured name at first, and the unit's primary name once that has been resolved.
     private string _unit = named;
     private string _note = "";
-    private string _trouble = "systemd did not answer";
+    private string _error = "systemd did not answer";
     private UnitState? _last;
-    private bool _isPastOrder;
+    private bool _ignoresOrdering;
     private int _jobs;
 
     /// <summary>The unit's D-Bus object path; empty until it has been resolved.</summary>
     public string Path { get; private set; } = "";
 
     /// <summary>A description of what the operation is waiting for, used in timeout messages.</summary>
-    public string Situation => _last is null ? _trouble : UnitMachine.Show(_last);
+    public string Situation => _last is null ? _error : UnitMachine.Show(_last);
 
     /// <summary>Returns the result to report if the operation times out in the current state, or null if it counts as a
     /// timeout.</summary>
-    public UnitStep.Answer? WhenLate() => _last is null ? null : UnitMachine.WhenLate(action, _last);
+    public UnitStep.Answer? ResultOnTimeout() => _last is null ? null : UnitMachine.ResultOnTimeout(action, _last);
 
     /// <summary>Runs the operation over one connection. Returns null if the connection breaks or the operation times
     /// out before there is a result.</summary>
-    public async Task<UnitStep.Answer?> OnOneConnection(TimeSpan lookInterval, int maxJobs)
+    public async Task<UnitStep.Answer?> OnOneConnection(TimeSpan pollInterval, int maxJobs)
     {
         var (connection, error) = await bus.Connect(limit);
         if (connection is null)
         {
-            _trouble = error;
+            _error = error;
             return null;
         }
 
         // Write the drop-in before systemd loads the unit, which avoids a daemon-reload.
-        Add();
+        WriteDropIn();
         switch (await UnitLookup.Find(bus, connection, _unit, limit))
         {
             case UnitReply<(string Name, string Path)>.Answered { Value: var (name, path) }:
@@ -52,32 +52,32 @@ internal sealed class UnitRun(
                 {
                     UnitDropIn.Remove(runFolder, _unit);
                     _unit = name;
-                    Add();
+                    WriteDropIn();
                 }
 
                 Path = path;
                 using (var watch = SystemdBus.Watch(connection, _unit, path))
                 {
-                    var answer = await Loop(connection, path, watch, lookInterval, maxJobs);
-                    if (isToStay && answer is { ExitCode: 7 })
+                    var answer = await Loop(connection, path, watch, pollInterval, maxJobs);
+                    if (keepStopped && answer is { ExitCode: 7 })
                     {
-                        await TakeTriggersAlong(connection, "StopUnit");
+                        await SubmitForTriggers(connection, "StopUnit");
                     }
 
-                    return answer is null ? null : Settle(answer);
+                    return answer is null ? null : Finish(answer);
                 }
 
             case UnitReply<(string Name, string Path)>.Refused refused:
-                return OfRefusal(refused.Name, refused.Text);
+                return ResultOfError(refused.Name, refused.Text);
             case UnitReply<(string Name, string Path)>.Lost lost:
-                _trouble = lost.Reason;
+                _error = lost.Reason;
                 return null;
             default:
                 return null;
         }
     }
 
-    private void Add()
+    private void WriteDropIn()
     {
         if (action == OperationName.Start && _note.Length == 0)
         {
@@ -89,7 +89,7 @@ internal sealed class UnitRun(
     // unit that the cluster has stopped. Enabled triggers are started with the unit, because some services need their
     // sockets. Triggers that are cluster resources themselves are skipped. Dependencies are ignored, because the unit's
     // own job follows and ha.service may be stopping.
-    private async Task TakeTriggersAlong(DbusConnection connection, string method)
+    private async Task SubmitForTriggers(DbusConnection connection, string method)
     {
         foreach (var trigger in _last!.Triggers.Where(one => !File.Exists(UnitDropIn.PathOf(runFolder, one))))
         {
@@ -110,9 +110,9 @@ internal sealed class UnitRun(
     }
 
     private async Task<UnitStep.Answer?> Loop(
-        DbusConnection connection, string path, DbusWatch watch, TimeSpan lookInterval, int maxJobs)
+        DbusConnection connection, string path, DbusWatch watch, TimeSpan pollInterval, int maxJobs)
     {
-        UnitProgress progress = new UnitProgress.Fresh();
+        UnitProgress progress = new UnitProgress.NotSubmitted();
         while (!limit.IsCancellationRequested && connection.LostBecause.Length == 0)
         {
             progress = AfterSignals(watch, progress);
@@ -122,22 +122,22 @@ internal sealed class UnitRun(
                     _last = answered.Value;
                     break;
                 case UnitReply<UnitState>.Refused refused:
-                    return OfRefusal(refused.Name, refused.Text);
+                    return ResultOfError(refused.Name, refused.Text);
                 case UnitReply<UnitState>.Lost lost:
-                    _trouble = lost.Reason;
+                    _error = lost.Reason;
                     return null;
             }
 
             // If the job is gone but its JobRemoved signal was missed, treat it as done and let the unit's state decide
             // the result.
-            if (progress is UnitProgress.Asked && !_last!.HasJob)
+            if (progress is UnitProgress.Submitted && !_last!.HasJob)
             {
                 progress = AfterSignals(watch, progress) is UnitProgress.Ended ended ? ended : new UnitProgress.Ended("done");
             }
 
-            if (action == OperationName.Stop && progress is UnitProgress.Fresh)
+            if (action == OperationName.Stop && progress is UnitProgress.NotSubmitted)
             {
-                await TakeTriggersAlong(connection, "StopUnit");
+                await SubmitForTriggers(connection, "StopUnit");
             }
 
             switch (UnitMachine.Next(action, _last!, progress))
@@ -156,7 +156,7 @@ internal sealed class UnitRun(
                     progress = asked;
                     break;
                 default:
-                    await watch.Wait(lookInterval, limit);
+                    await watch.Wait(pollInterval, limit);
                     progress = await AfterWait(connection, progress);
                     break;
             }
@@ -168,9 +168,9 @@ internal sealed class UnitRun(
     // ha.service may begin to stop after the stop job was submitted. The job then waits for the daemon to exit, so it
     // is resubmitted without dependencies.
     private async Task<UnitProgress> AfterWait(DbusConnection connection, UnitProgress progress) =>
-        progress is UnitProgress.Asked && action == OperationName.Stop && !_isPastOrder
+        progress is UnitProgress.Submitted && action == OperationName.Stop && !_ignoresOrdering
             && await OwnUnitStops(connection)
-            ? new UnitProgress.Fresh()
+            ? new UnitProgress.NotSubmitted()
             : progress;
 
     private async Task<(UnitProgress? Asked, UnitStep.Answer? Answer)> Submit(
@@ -183,19 +183,19 @@ internal sealed class UnitRun(
 
         if (action == OperationName.Start && method == "StartUnit")
         {
-            await TakeTriggersAlong(connection, method);
+            await SubmitForTriggers(connection, method);
         }
 
-        _isPastOrder = method == "StopUnit" && await OwnUnitStops(connection);
-        var mode = _isPastOrder ? "ignore-dependencies" : "replace";
+        _ignoresOrdering = method == "StopUnit" && await OwnUnitStops(connection);
+        var mode = _ignoresOrdering ? "ignore-dependencies" : "replace";
         switch (await bus.Submit(connection, method, _unit, mode, limit))
         {
             case UnitReply<string>.Answered job:
-                return (new UnitProgress.Asked(job.Value), null);
+                return (new UnitProgress.Submitted(job.Value), null);
             case UnitReply<string>.Refused refused:
-                return (null, OfRefusal(refused.Name, refused.Text));
+                return (null, ResultOfError(refused.Name, refused.Text));
             case UnitReply<string>.Lost lost:
-                _trouble = lost.Reason;
+                _error = lost.Reason;
                 return (null, null);
             default:
                 return (null, null);
@@ -218,7 +218,7 @@ internal sealed class UnitRun(
                 _note = $"systemd does not read the cluster's addition to {_unit}: {refused.Text}";
                 break;
             case UnitReply<string>.Lost lost:
-                _trouble = lost.Reason;
+                _error = lost.Reason;
                 break;
         }
 
@@ -236,7 +236,7 @@ internal sealed class UnitRun(
     {
         while (watch.TryTake(out var signal))
         {
-            if (progress is UnitProgress.Asked asked && SystemdBus.JobOf(signal!) is { } ended
+            if (progress is UnitProgress.Submitted asked && SystemdBus.JobOf(signal!) is { } ended
                 && ended.Job == asked.Job)
             {
                 progress = new UnitProgress.Ended(ended.Result);
@@ -246,7 +246,7 @@ internal sealed class UnitRun(
         return progress;
     }
 
-    private UnitStep.Answer Settle(UnitStep.Answer answer)
+    private UnitStep.Answer Finish(UnitStep.Answer answer)
     {
         if (action == OperationName.Stop && answer.ExitCode == 0)
         {
@@ -258,13 +258,13 @@ internal sealed class UnitRun(
 
     // Maps a D-Bus error to a result. Returns null for transient errors, such as during a systemd reload, so that the
     // operation is retried.
-    private UnitStep.Answer? OfRefusal(string name, string text)
+    private UnitStep.Answer? ResultOfError(string name, string text)
     {
         switch (name[(name.LastIndexOf('.') + 1)..])
         {
             case "NoReply" or "Timeout" or "TimedOut" or "Disconnected" or "UnknownObject" or "ServiceUnknown"
                 or "NameHasNoOwner":
-                _trouble = text;
+                _error = text;
                 return null;
             case "NoSuchUnit" or "LoadFailed" or "InvalidName":
                 return action == OperationName.Stop ? new UnitStep.Answer(0, "") : new UnitStep.Answer(5, text);

@@ -9,13 +9,13 @@ public static class UnitStart
     private const string Unit = "ha.service";
 
     /// <summary>The equivalent shell command, for an administrator to run.</summary>
-    public const string ByHand = "systemctl enable ha && systemctl restart ha";
+    public const string ManualCommand = "systemctl enable ha && systemctl restart ha";
 
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);
 
     /// <summary>Enables ha.service and restarts it, so that it reads the current configuration files.</summary>
     /// <returns>False if systemd is not running or systemctl fails, such as when the unit does not exist.</returns>
-    public static async Task<bool> Begin(CancellationToken cancel)
+    public static async Task<bool> EnableAndRestart(CancellationToken cancel)
     {
         if (!Directory.Exists("/run/systemd/system") || !File.Exists(Program))
         {

@@ -13,7 +13,7 @@ internal sealed class UnitWatch
     private DbusConnection? _connection;
 
     /// <summary>Called with the resource's ID when its unit stops being active. It must not block.</summary>
-    public Action<string> Happened { get; set; } = _ => { };
+    public Action<string> OnUnitChanged { get; set; } = _ => { };
 
     /// <summary>Starts watching a resource's unit.</summary>
     /// <param name="path">The unit's object path.</param>
@@ -32,7 +32,7 @@ internal sealed class UnitWatch
     }
 
     /// <summary>Stops watching a resource, because the cluster is about to change its state deliberately.</summary>
-    public void Forget(string resource)
+    public void Unwatch(string resource)
     {
         foreach (var (path, _) in _resources.Where(pair => pair.Value == resource))
         {
@@ -44,36 +44,36 @@ internal sealed class UnitWatch
     // connection ends, events may be missed, so every watched resource is monitored, which also reconnects.
     private async Task Listen(DbusConnection connection)
     {
-        using (var watch = connection.Watch(Hear))
+        using (var watch = connection.Watch(OnSignal))
         {
             await watch.Wait(Timeout.InfiniteTimeSpan, CancellationToken.None);
         }
 
         foreach (var path in _resources.Keys)
         {
-            Tell(path);
+            Notify(path);
         }
     }
 
-    private bool Hear(DbusMessage signal)
+    private bool OnSignal(DbusMessage signal)
     {
         if (signal is { Member: "PropertiesChanged", Body: [_, DbusValue.Array changed, ..] }
             && _resources.ContainsKey(signal.Path)
             && changed.Items.OfType<DbusValue.Entry>().Any(entry =>
-                entry is { Key: DbusValue.Text { Value: "ActiveState" } } && entry.Content.Bare()
+                entry is { Key: DbusValue.Text { Value: "ActiveState" } } && entry.Content.Unwrap()
                     is DbusValue.Text { Value: not ("active" or "reloading" or "refreshing") }))
         {
-            Tell(signal.Path);
+            Notify(signal.Path);
         }
 
         return false;
     }
 
-    private void Tell(string path)
+    private void Notify(string path)
     {
         if (_resources.TryRemove(path, out var resource))
         {
-            Happened(resource);
+            OnUnitChanged(resource);
         }
     }
 }

@@ -15,12 +15,12 @@ internal static class AddressAnnouncer
 
     /// <summary>Sends the announcements until all are sent or the token is canceled. Errors are ignored, because the
     /// address works without them.</summary>
-    public static async Task Announce(IPAddress address, int device, PhysicalAddress card, CancellationToken cancel)
+    public static async Task Announce(IPAddress address, int device, PhysicalAddress mac, CancellationToken cancel)
     {
         var isV6 = address.AddressFamily == AddressFamily.InterNetworkV6;
         var frame = isV6
-            ? AnnouncementCodec.NeighbourAdvertisement(address, card)
-            : AnnouncementCodec.GratuitousArp(address, card);
+            ? AnnouncementCodec.NeighbourAdvertisement(address, mac)
+            : AnnouncementCodec.GratuitousArp(address, mac);
         var type = isV6 ? AnnouncementCodec.Ipv6Type : AnnouncementCodec.ArpType;
         try
         {
@@ -47,7 +47,7 @@ internal static class AddressAnnouncer
     }
 
     /// <summary>A link-layer socket address (sockaddr_ll). Source: packet(7).</summary>
-    private sealed class PacketAddress(ushort type, int device, byte[] card) : EndPoint
+    private sealed class PacketAddress(ushort type, int device, byte[] mac) : EndPoint
     {
         private const int Bytes = 20;
 
@@ -59,8 +59,8 @@ internal static class AddressAnnouncer
             var span = address.Buffer.Span;
             BinaryPrimitives.WriteUInt16BigEndian(span[2..], type);
             BinaryPrimitives.WriteInt32LittleEndian(span[4..], device);
-            span[11] = (byte)card.Length;
-            card.CopyTo(span[12..]);
+            span[11] = (byte)mac.Length;
+            mac.CopyTo(span[12..]);
             return address;
         }
     }

@@ -17,14 +17,14 @@ public sealed class AddressWatch(Action<string> happened) : IDisposable
     private KernelWatch? _kernel;
 
     /// <summary>Called with all addresses that resources hold on this node, whenever that set changes.</summary>
-    public Action<IReadOnlyCollection<IPAddress>> Holds { get; init; } = _ => { };
+    public Action<IReadOnlyCollection<IPAddress>> OnAddressesChanged { get; init; } = _ => { };
 
     /// <summary>Called with an address that a resource has just added to this node by starting.</summary>
-    public Action<IPAddress> Came { get; init; } = _ => { };
+    public Action<IPAddress> OnAddressAdded { get; init; } = _ => { };
 
     /// <summary>Updates the watched addresses after an operation has ended. Any running resource with an <c>ip</c>
     /// parameter may hold that address.</summary>
-    public void Ends(AgentRequest request, AgentResult result)
+    public void AfterOperation(AgentRequest request, AgentResult result)
     {
         if (!IPAddress.TryParse(request.Parameters.GetValueOrDefault("ip"), out var address))
         {
@@ -36,10 +36,10 @@ public sealed class AddressWatch(Action<string> happened) : IDisposable
             or OperationName.Monitor;
         if (isHere ? Hold(request.ResourceId, address) : Drop(request.ResourceId))
         {
-            Holds(Addresses());
+            OnAddressesChanged(Addresses());
             if (isHere && request.Action == OperationName.Start)
             {
-                Came(address);
+                OnAddressAdded(address);
             }
         }
     }
@@ -90,29 +90,29 @@ public sealed class AddressWatch(Action<string> happened) : IDisposable
         if (_kernel is null)
         {
             _kernel = new KernelWatch();
-            var descriptor = Libc.fcntl(_kernel.Descriptor, NativeProcess.DuplicateClosed, 0);
-            _thread.Add(descriptor, NativeProcess.PollIn, Hear);
+            var descriptor = Libc.fcntl(_kernel.Descriptor, NativeProcess.DuplicateCloseOnExec, 0);
+            _thread.Add(descriptor, NativeProcess.PollIn, OnNetlinkEvent);
         }
     }
 
-    private void Hear()
+    private void OnNetlinkEvent()
     {
-        var told = new List<string>();
+        var affected = new List<string>();
         lock (_gate)
         {
             while (_kernel!.TryTake(out var notice))
             {
-                told.AddRange(_held.Where(pair => IsAbout(notice, pair.Value)).Select(pair => pair.Key));
-                told.ForEach(resource => _held.Remove(resource));
+                affected.AddRange(_held.Where(pair => IsAbout(notice, pair.Value)).Select(pair => pair.Key));
+                affected.ForEach(resource => _held.Remove(resource));
             }
         }
 
-        if (told.Count > 0)
+        if (affected.Count > 0)
         {
-            Holds(Addresses());
+            OnAddressesChanged(Addresses());
         }
 
-        told.ForEach(happened);
+        affected.ForEach(happened);
     }
 
     private static bool IsAbout(KernelNotice notice, (VrrpAddress Address, int Device) held) => notice.Kind switch

@@ -24,29 +24,29 @@ internal static class AnnouncementCodec
 
     /// <summary>Builds a gratuitous ARP request. The sender and target IP are both the announced address, so no other
     /// host should reply.</summary>
-    public static byte[] GratuitousArp(IPAddress address, PhysicalAddress card) =>
-        Arp(address, card, RequestOperation, namesTarget: false);
+    public static byte[] GratuitousArp(IPAddress address, PhysicalAddress mac) =>
+        Arp(address, mac, RequestOperation, namesTarget: false);
 
     /// <summary>Builds a gratuitous ARP reply with the MAC address as both sender and target. Hosts accept it like a
     /// request, and even a host that still has the address does not answer it. This behavior was measured; RFC 5227,
     /// section 3, explains why requests are normally used.</summary>
-    public static byte[] ArpReply(IPAddress address, PhysicalAddress card) =>
-        Arp(address, card, ReplyOperation, namesTarget: true);
+    public static byte[] ArpReply(IPAddress address, PhysicalAddress mac) =>
+        Arp(address, mac, ReplyOperation, namesTarget: true);
 
     /// <summary>Builds a gratuitous ARP request with the MAC address as the target too, for devices that ignore
     /// unsolicited replies.</summary>
-    public static byte[] ArpRequest(IPAddress address, PhysicalAddress card) =>
-        Arp(address, card, RequestOperation, namesTarget: true);
+    public static byte[] ArpRequest(IPAddress address, PhysicalAddress mac) =>
+        Arp(address, mac, RequestOperation, namesTarget: true);
 
     /// <summary>Builds an unsolicited neighbor advertisement to all nodes, with the override flag set.</summary>
-    /// <param name="card">The MAC address of the interface that holds the address.</param>
+    /// <param name="mac">The MAC address of the interface that holds the address.</param>
     /// <param name="isRouter">True to set the router flag. Hosts stop using a router whose advertisement lacks
     /// it.</param>
-    public static byte[] NeighbourAdvertisement(IPAddress address, PhysicalAddress card, bool isRouter = false)
+    public static byte[] NeighbourAdvertisement(IPAddress address, PhysicalAddress mac, bool isRouter = false)
     {
         var frame = new byte[EthernetBytes + Ipv6HeaderBytes + AdvertisementBytes];
         ((ReadOnlySpan<byte>)[0x33, 0x33, 0, 0, 0, 1]).CopyTo(frame);
-        card.GetAddressBytes().CopyTo(frame, 6);
+        mac.GetAddressBytes().CopyTo(frame, 6);
         BinaryPrimitives.WriteUInt16BigEndian(frame.AsSpan(12), Ipv6Type);
         var header = frame.AsSpan(EthernetBytes);
         header[0] = 0x60;
@@ -61,7 +61,7 @@ internal static class AnnouncementCodec
         address.GetAddressBytes().CopyTo(message[8..]);
         message[24] = 2;
         message[25] = 1;
-        card.GetAddressBytes().CopyTo(message[26..]);
+        mac.GetAddressBytes().CopyTo(message[26..]);
         BinaryPrimitives.WriteUInt16BigEndian(message[2..], Checksum(header[8..40], message));
         return frame;
     }
@@ -84,11 +84,11 @@ internal static class AnnouncementCodec
         return error.Length == 0;
     }
 
-    private static byte[] Arp(IPAddress address, PhysicalAddress card, byte operation, bool namesTarget)
+    private static byte[] Arp(IPAddress address, PhysicalAddress mac, byte operation, bool namesTarget)
     {
         var frame = new byte[EthernetBytes + ArpBytes];
         frame.AsSpan(0, 6).Fill(0xff);
-        card.GetAddressBytes().CopyTo(frame, 6);
+        mac.GetAddressBytes().CopyTo(frame, 6);
         BinaryPrimitives.WriteUInt16BigEndian(frame.AsSpan(12), ArpType);
         var arp = frame.AsSpan(EthernetBytes);
         BinaryPrimitives.WriteUInt16BigEndian(arp, 1);
@@ -96,11 +96,11 @@ internal static class AnnouncementCodec
         arp[4] = 6;
         arp[5] = 4;
         arp[7] = operation;
-        card.GetAddressBytes().CopyTo(arp[8..]);
+        mac.GetAddressBytes().CopyTo(arp[8..]);
         address.GetAddressBytes().CopyTo(arp[14..]);
         if (namesTarget)
         {
-            card.GetAddressBytes().CopyTo(arp[18..]);
+            mac.GetAddressBytes().CopyTo(arp[18..]);
         }
 
         address.GetAddressBytes().CopyTo(arp[24..]);

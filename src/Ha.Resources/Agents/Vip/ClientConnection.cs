@@ -19,7 +19,8 @@ public sealed record ClientConnection(IPEndPoint Local, IPEndPoint Client)
         foreach (var line in lines)
         {
             if (line.Split(' ', 5, StringSplitOptions.RemoveEmptyEntries) is [_, var local, var client, Established, _]
-                && PointOf(local) is { } at && addresses.Contains(at.Address) && PointOf(client) is { } from)
+                && ParseEndpoint(local) is { } at && addresses.Contains(at.Address) && ParseEndpoint(
+                    client) is { } from)
             {
                 yield return new ClientConnection(at, from);
             }
@@ -27,7 +28,7 @@ public sealed record ClientConnection(IPEndPoint Local, IPEndPoint Client)
     }
 
     // Parses ADDRESS:PORT in hexadecimal, where the address consists of 32-bit words in host byte order.
-    private static IPEndPoint? PointOf(string text)
+    private static IPEndPoint? ParseEndpoint(string text)
     {
         var colon = text.IndexOf(':', StringComparison.Ordinal);
         if (colon is not (8 or 32)

@@ -44,17 +44,17 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
     public static readonly BuiltInAgent Registration = new()
     {
         Metadata = Metadata,
-        Make = around => new VipAgent(around.RingAddresses),
+        Create = around => new VipAgent(around.RingAddresses),
         CheckFile = AddressChecks.Of(Metadata.Agent, "ip"),
     };
 
-    private const int MaxStopTries = 3;
+    private const int MaxStopAttempts = 3;
 
     private static readonly TimeSpan s_renewInterval = TimeSpan.FromSeconds(15);
 
     private readonly Func<IReadOnlyCollection<IPAddress>> _ringAddresses = ringAddresses ?? (static () => []);
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, Held> _held = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, LeasedAddress> _held = new(StringComparer.Ordinal);
 
     /// <inheritdoc/>
     public Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
@@ -63,7 +63,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         var start = Stopwatch.GetTimestamp();
 #pragma warning restore RS0030
         var (code, reason) = request.Agent.Type == "vip"
-            ? Act(request)
+            ? Dispatch(request)
             : (5, $"there is no built-in agent {SafeText.Of(request.Agent.Type)}; there is: vip");
         var status = code == 5 ? OperationStatus.NotInstalled : OperationStatus.Done;
         return Task.FromResult(new AgentResult(status, code, reason, Stopwatch.GetElapsedTime(start)));
@@ -83,7 +83,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         }
     }
 
-    private (int Code, string Reason) Act(AgentRequest request)
+    private (int Code, string Reason) Dispatch(AgentRequest request)
     {
         if (!IPAddress.TryParse(request.Parameters.GetValueOrDefault("ip"), out var address))
         {
@@ -111,7 +111,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         }
 
         var nic = request.Parameters.GetValueOrDefault("nic");
-        var place = new VipPlace(
+        var place = new VipTarget(
             VipChecks.WithoutScope(address), nic is null ? (int)ScopeOf(address) : Netlink.IndexOf(nic),
             Netlink.IndexOf("lo"), _ringAddresses);
         var all = Netlink.List(out var error);
@@ -120,7 +120,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             return (1, $"the kernel does not say which addresses this host has: error {error}");
         }
 
-        var forms = VipChecks.Forms(place, all);
+        var forms = VipChecks.MatchingEntries(place, all);
         var own = forms.FirstOrDefault(form => VipChecks.IsHostsOwn(place, form, all));
         if (own is not null)
         {
@@ -138,7 +138,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         };
     }
 
-    private (int Code, string Reason) Start(AgentRequest request, VipPlace place, string? nic, int? prefix)
+    private (int Code, string Reason) Start(AgentRequest request, VipTarget place, string? nic, int? prefix)
     {
         if (place is { Address.IsIPv6LinkLocal: true, Device: 0 } && nic is null)
         {
@@ -158,8 +158,8 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         }
 
         var index = Netlink.IndexOf(device.Name);
-        var held = new Held(place with { Device = index }, device.Name, prefix ?? connected);
-        var result = held.Take();
+        var held = new LeasedAddress(place with { Device = index }, device.Name, prefix ?? connected);
+        var result = held.Assign();
         if (result != 0)
         {
             held.Dispose();
@@ -167,9 +167,9 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         }
 
         Hold(request.ResourceId, held);
-        if (device.GetPhysicalAddress() is var card && card.GetAddressBytes().Length == 6)
+        if (device.GetPhysicalAddress() is var mac && mac.GetAddressBytes().Length == 6)
         {
-            _ = AddressAnnouncer.Announce(place.Address, index, card, held.Ended);
+            _ = AddressAnnouncer.Announce(place.Address, index, mac, held.Ended);
         }
 
         return (0, "");
@@ -178,18 +178,18 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
     // Reports success only after the kernel lists no remaining entry for the address, with any prefix length or
     // interface.
     private (int Code, string Reason) Stop(
-        AgentRequest request, VipPlace place, IReadOnlyList<AddressMessage> forms)
+        AgentRequest request, VipTarget place, IReadOnlyList<AddressMessage> forms)
     {
         Release(request.ResourceId);
         var result = 0;
-        for (var tries = 0; forms.Count > 0 && tries < MaxStopTries; tries++)
+        for (var tries = 0; forms.Count > 0 && tries < MaxStopAttempts; tries++)
         {
             foreach (var form in forms)
             {
                 result = Remove(form);
             }
 
-            forms = VipChecks.Forms(place, Netlink.List(out var error));
+            forms = VipChecks.MatchingEntries(place, Netlink.List(out var error));
             if (error != 0)
             {
                 return (1, $"the kernel does not say whether {place.Address} is gone: error {error}");
@@ -200,7 +200,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
     }
 
     private (int Code, string Reason) Monitor(
-        AgentRequest request, VipPlace place, IReadOnlyList<AddressMessage> forms)
+        AgentRequest request, VipTarget place, IReadOnlyList<AddressMessage> forms)
     {
         if (forms.Count == 0)
         {
@@ -220,8 +220,9 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             if (!_held.TryGetValue(request.ResourceId, out var held) || held.Device != found.Device)
             {
                 held?.Dispose();
-                _held[request.ResourceId] = held = new Held(place with { Device = found.Device }, device, found.Prefix);
-                _ = VipChecks.IsLasting(found) ? held.Take() : 0;
+                _held[request.ResourceId] = held = new LeasedAddress(
+                    place with { Device = found.Device }, device, found.Prefix);
+                _ = VipChecks.IsPermanent(found) ? held.Assign() : 0;
             }
         }
 
@@ -231,7 +232,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             : (0, "");
     }
 
-    private void Hold(string resource, Held held)
+    private void Hold(string resource, LeasedAddress held)
     {
         lock (_gate)
         {
@@ -252,7 +253,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
     }
 
     // Returns the interface named by the nic parameter, or else the one whose subnet contains the address.
-    private static (NetworkInterface? Device, int Prefix, string Error) DeviceFor(VipPlace place, string? name)
+    private static (NetworkInterface? Device, int Prefix, string Error) DeviceFor(VipTarget place, string? name)
     {
         var most = place.Address.GetAddressBytes().Length * 8;
         foreach (var device in NetworkInterface.GetAllNetworkInterfaces())
@@ -284,13 +285,13 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
     // addresses in its subnet.
     private static int Remove(AddressMessage form)
     {
-        LetOthersStay(NameOf(form.Device));
+        EnablePromoteSecondaries(NameOf(form.Device));
         return Netlink.Delete(form.Device, form.Address, form.Prefix) is var result
             and not (Netlink.Absent or Netlink.NoDevice) ? result : 0;
     }
 
     // Source: promote_secondaries in the kernel's ip-sysctl.
-    private static void LetOthersStay(string device)
+    private static void EnablePromoteSecondaries(string device)
     {
         try
         {
@@ -308,16 +309,16 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
     }
 
     /// <summary>A virtual IP that this node holds, with the timer that renews its lease.</summary>
-    private sealed class Held : IDisposable
+    private sealed class LeasedAddress : IDisposable
     {
         private readonly Lock _gate = new();
         private readonly CancellationTokenSource _end = new();
-        private readonly VipPlace _place;
+        private readonly VipTarget _place;
         private readonly string _name;
         private readonly int _prefix;
         private readonly Timer _renewal;
 
-        public Held(VipPlace place, string name, int prefix)
+        public LeasedAddress(VipTarget place, string name, int prefix)
         {
             _place = place;
             _name = name;
@@ -333,12 +334,12 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         /// or prefix length. A permanent entry would outlive the lease, and its route would expire with the
         /// lease.</summary>
         /// <returns>0 on success, otherwise an errno value.</returns>
-        public int Take()
+        public int Assign()
         {
-            LetOthersStay(_name);
-            foreach (var form in VipChecks.Forms(_place, Netlink.List(out _)))
+            EnablePromoteSecondaries(_name);
+            foreach (var form in VipChecks.MatchingEntries(_place, Netlink.List(out _)))
             {
-                if (form.Device != Device || form.Prefix != _prefix || VipChecks.IsLasting(form))
+                if (form.Device != Device || form.Prefix != _prefix || VipChecks.IsPermanent(form))
                 {
                     _ = Remove(form);
                 }
@@ -363,7 +364,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             lock (_gate)
             {
                 if (!_end.IsCancellationRequested && Netlink.List(out _).Any(one => one.Device == Device
-                    && one.Prefix == _prefix && one.Address.Equals(_place.Address) && !VipChecks.IsLasting(one)))
+                    && one.Prefix == _prefix && one.Address.Equals(_place.Address) && !VipChecks.IsPermanent(one)))
                 {
                     _ = Set();
                 }
@@ -373,7 +374,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         private int Set() => Netlink.Add(
             new AddressMessage(true, Device, _place.Address, _prefix, (uint)Lease.TotalSeconds)
             {
-                LeavesRoute = NetworkRoutes.IsHostsOwn(_name, _place.Address, _prefix),
+                NoPrefixRoute = NetworkRoutes.IsHostsOwn(_name, _place.Address, _prefix),
             });
     }
 }

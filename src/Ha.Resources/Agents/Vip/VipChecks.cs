@@ -9,7 +9,7 @@ namespace Ha.Resources.Agents.Vip;
 /// <param name="Device">The index of the configured interface; 0 if none is configured.</param>
 /// <param name="Loopback">The index of the loopback interface.</param>
 /// <param name="RingAddresses">Returns the addresses that the nodes use for cluster communication.</param>
-internal sealed record VipPlace(
+internal sealed record VipTarget(
     IPAddress Address, int Device, int Loopback, Func<IReadOnlyCollection<IPAddress>> RingAddresses);
 
 /// <summary>Pure functions that determine which of a host's addresses belong to a virtual IP, and which are the host's
@@ -21,26 +21,26 @@ internal static class VipChecks
     /// <remarks>A load balancer's real servers keep its address permanently on their loopback interface, so loopback is
     /// ignored unless it is the configured interface. A link-local address is specific to its interface, so other
     /// interfaces are ignored; if none is configured, only entries with a lease match.</remarks>
-    public static IReadOnlyList<AddressMessage> Forms(VipPlace place, IEnumerable<AddressMessage> all) =>
+    public static IReadOnlyList<AddressMessage> MatchingEntries(VipTarget place, IEnumerable<AddressMessage> all) =>
     [
         .. all.Where(one => one.Address.Equals(place.Address)
             && (one.Device == place.Device || (one.Device != place.Loopback
-                && (!place.Address.IsIPv6LinkLocal || (place.Device == 0 && !IsLasting(one)))))),
+                && (!place.Address.IsIPv6LinkLocal || (place.Device == 0 && !IsPermanent(one)))))),
     ];
 
     /// <summary>True if the entry is the host's own address: it is permanent, and is either used for cluster
     /// communication or has no other permanent primary address of its kind on the interface.</summary>
-    public static bool IsHostsOwn(VipPlace place, AddressMessage form, IEnumerable<AddressMessage> all) =>
-        IsLasting(form)
+    public static bool IsHostsOwn(VipTarget place, AddressMessage form, IEnumerable<AddressMessage> all) =>
+        IsPermanent(form)
         && (place.RingAddresses().Contains(form.Address)
             || !all.Any(other => other.Device == form.Device && !other.Address.Equals(form.Address)
                 && other.Address.AddressFamily == form.Address.AddressFamily
                 && other.Address.IsIPv6LinkLocal == form.Address.IsIPv6LinkLocal
-                && IsLasting(other) && !other.IsSecondary));
+                && IsPermanent(other) && !other.IsSecondary));
 
     /// <summary>True if the daemon cannot have added this entry, because its lifetime is unlimited or longer than the
     /// daemon's lease.</summary>
-    public static bool IsLasting(AddressMessage one) =>
+    public static bool IsPermanent(AddressMessage one) =>
         one.LeaseSeconds == 0 || one.LeaseSeconds > VipAgent.Lease.TotalSeconds;
 
     /// <summary>Returns the network that contains the address, for the given prefix length.</summary>

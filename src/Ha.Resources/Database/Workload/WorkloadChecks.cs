@@ -89,13 +89,13 @@ public static class WorkloadChecks
         // reads, in time order.
         var shown = acknowledged
             .Select(attempt => (
-                attempt.EndedAt, attempt.Writer, Row: new Shown(attempt.Number, attempt.Number, attempt.Timeline)))
+                attempt.EndedAt, attempt.Writer, Row: new Observed(attempt.Number, attempt.Number, attempt.Timeline)))
             .Concat(reads.SelectMany(read => read.Highest.Select(pair =>
                 (read.EndedAt, Writer: int.Parse(pair.Key, CultureInfo.InvariantCulture),
-                    Row: new Shown(pair.Value, 0, read.Timeline)))))
+                    Row: new Observed(pair.Value, 0, read.Timeline)))))
             .OrderBy(one => one.EndedAt).ThenBy(one => one.Writer).ThenBy(one => one.Row.Number)
             .ToList();
-        var known = new SortedDictionary<int, Shown>();
+        var known = new SortedDictionary<int, Observed>();
         var next = 0;
         var (backward, early) = (new List<string>(), new List<string>());
         foreach (var read in reads.OrderBy(read => read.BeganAt).ThenBy(read => read.EndedAt))
@@ -123,9 +123,9 @@ public static class WorkloadChecks
 
     // For one writer: the highest row number that any client observed, the highest that was acknowledged, and the
     // latest timeline on which the highest observed number was seen.
-    private readonly record struct Shown(int Number, int Acknowledged, int Timeline)
+    private readonly record struct Observed(int Number, int Acknowledged, int Timeline)
     {
-        public Shown With(Shown other) => new(
+        public Observed With(Observed other) => new(
             Math.Max(Number, other.Number), Math.Max(Acknowledged, other.Acknowledged),
             Number > other.Number ? Timeline
                 : Number < other.Number ? other.Timeline

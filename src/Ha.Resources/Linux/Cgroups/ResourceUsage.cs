@@ -15,19 +15,19 @@ public sealed record ResourceUsage(int Processes, long MemoryBytes, TimeSpan Pro
     /// <summary>Reads the usage of a cgroup. Returns null if it has no processes.</summary>
     internal static ResourceUsage? Of(string group)
     {
-        var all = ControlGroup.Processes(group);
+        var all = Cgroup.Processes(group);
         if (all.Count == 0)
         {
             return null;
         }
 
         // Without the memory controller, sum the processes' resident pages. This counts shared pages more than once.
-        var memory = Number(string.Concat(ControlGroup.Lines(Path.Combine(group, "memory.current"))))
+        var memory = Number(string.Concat(Cgroup.Lines(Path.Combine(group, "memory.current"))))
             ?? all.Sum(process => process.Pages) * Environment.SystemPageSize;
-        var used = ControlGroup.Lines(Path.Combine(group, "cpu.stat"))
+        var used = Cgroup.Lines(Path.Combine(group, "cpu.stat"))
             .FirstOrDefault(line => line.StartsWith("usage_usec ", StringComparison.Ordinal))?["usage_usec ".Length..];
         var uptime = double.Parse(
-            ControlGroup.Lines("/proc/uptime")[0].Split(' ')[0], CultureInfo.InvariantCulture);
+            Cgroup.Lines("/proc/uptime")[0].Split(' ')[0], CultureInfo.InvariantCulture);
         return new ResourceUsage(
             all.Count, memory, TimeSpan.FromMicroseconds(Number(used) ?? 0),
             TimeSpan.FromSeconds(

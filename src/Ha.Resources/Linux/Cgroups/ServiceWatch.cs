@@ -10,12 +10,12 @@ namespace Ha.Resources.Linux.Cgroups;
 internal sealed unsafe class ServiceWatch(Action<string> happened, TimeProvider time) : IDisposable
 {
     /// <summary>The number of events in quick succession that trigger a monitor immediately. Further events are delayed
-    /// by <see cref="s_calm"/>, which throttles a healthy service whose processes exit constantly.</summary>
-    private const int MostAtOnce = 5;
+    /// by <see cref="s_throttleDelay"/>, which throttles a healthy service whose processes exit constantly.</summary>
+    private const int MaxBurst = 5;
 
     private const short PollUrgent = 2;
 
-    private static readonly TimeSpan s_calm = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_throttleDelay = TimeSpan.FromSeconds(2);
 
     // The cgroup event files to poll, each with the prefix of the line that matters. Source: the kernel's cgroup v2
     // documentation.
@@ -39,7 +39,7 @@ internal sealed unsafe class ServiceWatch(Action<string> happened, TimeProvider 
     /// <summary>Starts watching a resource.</summary>
     /// <param name="group">The directory of its cgroup.</param>
     /// <param name="processes">Its main processes.</param>
-    public void Watch(string resource, string group, IReadOnlyCollection<GroupProcess> processes)
+    public void Watch(string resource, string group, IReadOnlyCollection<ProcessStat> processes)
     {
         var isGone = false;
         lock (_gate)
@@ -85,7 +85,7 @@ internal sealed unsafe class ServiceWatch(Action<string> happened, TimeProvider 
     }
 
     /// <summary>Stops watching a resource that is stopping or has stopped.</summary>
-    public void Forget(string resource)
+    public void Unwatch(string resource)
     {
         lock (_gate)
         {
@@ -122,7 +122,7 @@ internal sealed unsafe class ServiceWatch(Action<string> happened, TimeProvider 
                 _alarms.Add(resource, before = new Queue<long>());
             }
 
-            isTooMuch = before.Count == MostAtOnce && time.GetElapsedTime(before.Dequeue()) < s_calm * MostAtOnce;
+            isTooMuch = before.Count == MaxBurst && time.GetElapsedTime(before.Dequeue()) < s_throttleDelay * MaxBurst;
             before.Enqueue(time.GetTimestamp());
         }
 
@@ -136,10 +136,10 @@ internal sealed unsafe class ServiceWatch(Action<string> happened, TimeProvider 
         timer = time.CreateTimer(
             _ =>
             {
-                _thread.InTurn(() => happened(resource));
+                _thread.RunExclusive(() => happened(resource));
                 timer?.Dispose();
             },
-            null, s_calm, Timeout.InfiniteTimeSpan);
+            null, s_throttleDelay, Timeout.InfiniteTimeSpan);
     }
 
     private static string Read(int descriptor, string begin)

@@ -19,9 +19,9 @@ internal sealed class DbusConnection : IDisposable
 {
     /// <summary>The number of signals that a watch buffers. Older ones can be dropped because callers reread the
     /// current state anyway.</summary>
-    private const int WatchRoom = 64;
+    private const int WatchCapacity = 64;
 
-    private const int MaxGreetingBytes = 512;
+    private const int MaxAuthReplyBytes = 512;
 
     /// <summary>The timeout of one call. systemd normally replies within a millisecond, and reloads within seconds.
     /// After this time the call is assumed lost and the connection is closed, so that the caller retries on a new
@@ -56,7 +56,7 @@ internal sealed class DbusConnection : IDisposable
         try
         {
             await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancel);
-            var refusal = await Greet(socket, cancel);
+            var refusal = await Authenticate(socket, cancel);
             if (refusal.Length > 0)
             {
                 socket.Dispose();
@@ -101,7 +101,7 @@ internal sealed class DbusConnection : IDisposable
             return new DbusReply.Lost(LostBecause);
         }
 
-        var answered = Within(s_callTimeout, serial, answer.Task, member);
+        var answered = AwaitReply(s_callTimeout, serial, answer.Task, member);
         try
         {
             await Write(
@@ -126,7 +126,7 @@ internal sealed class DbusConnection : IDisposable
 
     // The timeout keeps running even if the caller has canceled, so that an unresponsive connection is closed rather
     // than reused.
-    private async Task<DbusReply> Within(TimeSpan limit, uint serial, Task<DbusReply> answer, string member)
+    private async Task<DbusReply> AwaitReply(TimeSpan limit, uint serial, Task<DbusReply> answer, string member)
     {
         try
         {
@@ -147,7 +147,7 @@ internal sealed class DbusConnection : IDisposable
     /// <param name="wanted">Selects the signals to collect. It is called on the reading thread.</param>
     public DbusWatch Watch(Func<DbusMessage, bool> wanted)
     {
-        var watch = new DbusWatch(wanted, WatchRoom, ended => _watches.TryRemove(ended, out _));
+        var watch = new DbusWatch(wanted, WatchCapacity, ended => _watches.TryRemove(ended, out _));
         _watches[watch] = 0;
         if (LostBecause.Length > 0)
         {
@@ -202,7 +202,7 @@ internal sealed class DbusConnection : IDisposable
                     break;
                 }
 
-                Take(message!);
+                Dispatch(message!);
                 reason = "the other side closed it";
             }
         }
@@ -214,7 +214,7 @@ internal sealed class DbusConnection : IDisposable
         Break(reason);
     }
 
-    private void Take(DbusMessage message)
+    private void Dispatch(DbusMessage message)
     {
         switch (message.Kind)
         {
@@ -258,14 +258,14 @@ internal sealed class DbusConnection : IDisposable
     // EXTERNAL authentication: the user ID must match the socket's peer credentials. BEGIN is sent together with AUTH,
     // and the first message only after the reply, because systemd does not process a message that arrives in the same
     // read as BEGIN until more bytes arrive.
-    private static async Task<string> Greet(Socket socket, CancellationToken cancel)
+    private static async Task<string> Authenticate(Socket socket, CancellationToken cancel)
     {
         var user = Libc.geteuid().ToString(CultureInfo.InvariantCulture);
         var hex = Convert.ToHexStringLower(Encoding.ASCII.GetBytes(user));
         await socket.SendAsync(Encoding.ASCII.GetBytes($"\0AUTH EXTERNAL {hex}\r\nBEGIN\r\n"), cancel);
         var line = new StringBuilder();
         var one = new byte[1];
-        while (line.Length < MaxGreetingBytes && await Fill(socket, one, cancel))
+        while (line.Length < MaxAuthReplyBytes && await Fill(socket, one, cancel))
         {
             if (one[0] == (byte)'\n')
             {

@@ -15,7 +15,7 @@ internal abstract record DbusReply
         /// <summary>Returns the string at the given index of the reply, or null if it is absent or is not a
         /// string.</summary>
         public string? TextAt(int index) =>
-            index < Body.Count && Body[index].Bare() is DbusValue.Text text ? text.Value : null;
+            index < Body.Count && Body[index].Unwrap() is DbusValue.Text text ? text.Value : null;
     }
 
     /// <summary>The peer returned an error.</summary>

@@ -71,5 +71,5 @@ internal abstract record DbusValue
     public static DbusValue PathOf(string path) => new Text('o', path);
 
     /// <summary>Returns this value with any enclosing variants removed.</summary>
-    public DbusValue Bare() => this is Variant variant ? variant.Content.Bare() : this;
+    public DbusValue Unwrap() => this is Variant variant ? variant.Content.Unwrap() : this;
 }

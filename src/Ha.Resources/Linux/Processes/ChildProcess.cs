@@ -13,15 +13,15 @@ namespace Ha.Resources.Linux.Processes;
 /// <param name="Errors">The standard error, with the middle omitted if it is too long.</param>
 /// <param name="SpawnError">The errno value if the child could not be started; otherwise 0.</param>
 /// <param name="Took">How long the child ran.</param>
-internal sealed record ChildEnd(
+internal sealed record ChildResult(
     int ExitCode, int Signal, bool TimedOut, string Output, string Errors, int SpawnError, TimeSpan Took)
 {
     /// <summary>True if the standard output was truncated.</summary>
-    public bool IsCut { get; init; }
+    public bool IsTruncated { get; init; }
 
     /// <summary>The processes that survived SIGKILL after the timeout because they are stuck in the kernel; empty if
     /// there are none.</summary>
-    public string Unending { get; init; } = "";
+    public string Unkillable { get; init; } = "";
 }
 
 /// <summary>Runs a program in its own process group, writes its input, and captures a limited amount of its output. On
@@ -37,45 +37,45 @@ internal static unsafe class ChildProcess
     private const int PollSliceMs = 1000;
 
     /// <summary>Runs a program, waiting for it on a dedicated thread.</summary>
-    public static Task<ChildEnd> Run(
+    public static Task<ChildResult> Run(
         string path, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> environment, string input,
         TimeSpan timeout, CancellationToken cancel, int keptBytes = KeptBytes) =>
         Run(path, arguments, environment, input, timeout, cancel, keptBytes, null, "");
 
     /// <summary>Runs a program for a resource operation. Optionally records it in the journal for the next daemon
     /// process, logs its standard error while it runs, and places it in a cgroup.</summary>
-    public static Task<ChildEnd> Run(
+    public static Task<ChildResult> Run(
         string path, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> environment, string input,
         TimeSpan timeout, CancellationToken cancel, int keptBytes, OperationJournal? journal, string resource,
-        AgentSpeech? speech = null, OperationGroup? group = null) =>
+        AgentStderr? stderr = null, OperationCgroup? group = null) =>
         Task.Factory.StartNew(
-            () => RunHere(
-                path, arguments, environment, input, timeout, cancel, keptBytes, journal, resource, speech, group),
+            () => RunBlocking(
+                path, arguments, environment, input, timeout, cancel, keptBytes, journal, resource, stderr, group),
             CancellationToken.None, TaskCreationOptions.LongRunning | TaskCreationOptions.HideScheduler,
-            journal is null ? TaskScheduler.Default : KeptThreads.OfAgents);
+            journal is null ? TaskScheduler.Default : BlockingThreadPool.OfAgents);
 
-    private static ChildEnd RunHere(
+    private static ChildResult RunBlocking(
         string path, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> environment, string input,
         TimeSpan timeout, CancellationToken cancel, int keptBytes, OperationJournal? journal, string resource,
-        AgentSpeech? speech, OperationGroup? group)
+        AgentStderr? stderr, OperationCgroup? group)
     {
 #pragma warning disable RS0030 // A child's time is real time.
         var start = Stopwatch.GetTimestamp();
 #pragma warning restore RS0030
-        if (Libc.getpriority(NativeProcess.OneProcess, 0) < 0)
+        if (Libc.getpriority(NativeProcess.PrioProcess, 0) < 0)
         {
             // The daemon may run at a raised priority. A child inherits the nice value of the spawning thread, so reset
             // it first.
-            _ = Libc.setpriority(NativeProcess.OneProcess, 0, 0);
+            _ = Libc.setpriority(NativeProcess.PrioProcess, 0, 0);
         }
 
         var standardInput = new Pipe(0);
         var output = new Pipe(keptBytes);
-        var lines = speech is null ? null : new LineSplitter(speech.Hear);
+        var lines = stderr is null ? null : new LineSplitter(stderr.OnLine);
         var errors = new Pipe(KeptBytes, lines);
         try
         {
-            var gate = group is { HasGate: true } ? Gate.For(path, arguments, environment) : null;
+            var gate = group is { NeedsBarrier: true } ? ExecBarrier.For(path, arguments, environment) : null;
             var error = Spawn(
                 gate?.Path ?? path, gate?.Arguments ?? arguments, environment, standardInput, output, errors,
                 out var pid);
@@ -84,22 +84,22 @@ internal static unsafe class ChildProcess
             errors.CloseWrite();
             if (error != 0)
             {
-                return new ChildEnd(-1, 0, false, "", "", error, Stopwatch.GetElapsedTime(start));
+                return new ChildResult(-1, 0, false, "", "", error, Stopwatch.GetElapsedTime(start));
             }
 
             journal?.Begin(pid, resource, timeout);
-            ExpectNoMercy(pid);
-            group?.Enter(pid);
-            Feed(standardInput, gate is null ? input : Gate.Word + input);
+            ResetOomScore(pid);
+            group?.Attach(pid);
+            WriteInput(standardInput, gate is null ? input : ExecBarrier.ReleaseLine + input);
             var end = Watch(pid, output, errors, start, timeout, cancel, group);
-            if (end.Unending.Length == 0)
+            if (end.Unkillable.Length == 0)
             {
                 // A process that could not be killed stays in the journal, so that a restarted daemon finds it.
                 journal?.End(pid);
             }
 
-            lines?.End();
-            speech?.End();
+            lines?.Flush();
+            stderr?.End();
             return end with { Took = Stopwatch.GetElapsedTime(start) };
         }
         finally
@@ -113,7 +113,7 @@ internal static unsafe class ChildProcess
     // Resets the OOM score that the child inherits from the daemon (OOMScoreAdjust= in ha.service). Otherwise the OOM
     // killer would spare a leaking service and kill sshd or corosync instead. Processes that the child has already
     // forked are reset too; later ones inherit the new score.
-    private static void ExpectNoMercy(int pid)
+    private static void ResetOomScore(int pid)
     {
         _ = KernelFile.TryWrite($"/proc/{pid}/oom_score_adj", OrdinaryScore);
         foreach (var child in KernelFile.Read($"/proc/{pid}/task/{pid}/children")
@@ -123,9 +123,9 @@ internal static unsafe class ChildProcess
         }
     }
 
-    private static ChildEnd Watch(
+    private static ChildResult Watch(
         int pid, Pipe output, Pipe errors, long start, TimeSpan timeout, CancellationToken cancel,
-        OperationGroup? group)
+        OperationCgroup? group)
     {
         var descriptor = (int)Libc.syscall(NativeProcess.PidfdOpenCall, pid, 0);
         var entries = stackalloc NativeProcess.PollEntry[3];
@@ -151,12 +151,12 @@ internal static unsafe class ChildProcess
                     isKilled = true;
                     Kill(pid, group);
                 }
-                else if (isKilled && Stopwatch.GetElapsedTime(terminatedAt) >= ControlGroup.KillLimit)
+                else if (isKilled && Stopwatch.GetElapsedTime(terminatedAt) >= Cgroup.KillLimit)
                 {
-                    CollectLater(pid);
-                    return new ChildEnd(-1, 0, timedOut, output.Text(), errors.Text(), 0, TimeSpan.Zero)
+                    ReapLater(pid);
+                    return new ChildResult(-1, 0, timedOut, output.Text(), errors.Text(), 0, TimeSpan.Zero)
                     {
-                        Unending = GroupProcess.Find(pid) is { } process ? GroupChecks.Show([process]) : $"{pid}",
+                        Unkillable = ProcessStat.Find(pid) is { } process ? CgroupRules.Show([process]) : $"{pid}",
                     };
                 }
 
@@ -178,11 +178,11 @@ internal static unsafe class ChildProcess
                         Kill(pid, group);
                     }
 
-                    return new ChildEnd(
+                    return new ChildResult(
                         exitCode, signal, timedOut, output.Text(), errors.Text(), 0, TimeSpan.Zero)
                     {
-                        IsCut = output.IsCut,
-                        Unending = terminatedAt != 0 && group is not null ? GroupChecks.Show(group.Unending()) : "",
+                        IsTruncated = output.IsTruncated,
+                        Unkillable = terminatedAt != 0 && group is not null ? CgroupRules.Show(group.Unkillable()) : "",
                     };
                 }
             }
@@ -194,16 +194,16 @@ internal static unsafe class ChildProcess
     }
 
     // Reaps an unkillable child on a background thread if it eventually exits, so that it does not remain a zombie.
-    private static void CollectLater(int pid) => new Thread(() =>
+    private static void ReapLater(int pid) => new Thread(() =>
     {
-        var end = default(NativeProcess.ChildEnd);
-        _ = Libc.waitid(NativeProcess.ProcessByNumber, (uint)pid, &end, NativeProcess.WaitExited);
+        var end = default(NativeProcess.SignalInfo);
+        _ = Libc.waitid(NativeProcess.ProcessByPid, (uint)pid, &end, NativeProcess.WaitExited);
     })
     {
         IsBackground = true,
     }.Start();
 
-    private static void Kill(int pid, OperationGroup? group)
+    private static void Kill(int pid, OperationCgroup? group)
     {
         _ = Libc.kill(-pid, NativeProcess.Kill);
         group?.Kill();
@@ -211,7 +211,7 @@ internal static unsafe class ChildProcess
 
     private static bool TryReap(int descriptor, out int exitCode, out int signal)
     {
-        var end = default(NativeProcess.ChildEnd);
+        var end = default(NativeProcess.SignalInfo);
         var result = Libc.waitid(
             NativeProcess.ProcessByDescriptor, (uint)descriptor, &end,
                 NativeProcess.WaitExited | NativeProcess.WaitNoHang);
@@ -223,7 +223,7 @@ internal static unsafe class ChildProcess
 
     // The write is non-blocking, and input that does not fit into the pipe buffer is dropped: a child reads its
     // parameters immediately or never.
-    private static void Feed(Pipe pipe, string input)
+    private static void WriteInput(Pipe pipe, string input)
     {
         _ = Libc.fcntl(pipe.WriteEnd, NativeProcess.SetFlags, NativeProcess.NonBlocking);
         var bytes = Encoding.UTF8.GetBytes(input);

@@ -9,12 +9,12 @@ internal sealed unsafe class EventThread(string name) : IDisposable
     private readonly Lock _gate = new();
 
     // Held while a callback runs, so that no callback runs after Dispose has returned.
-    private readonly Lock _turn = new();
+    private readonly Lock _callbackLock = new();
     private readonly Dictionary<int, (short Events, Action Happened)> _watched = [];
     private readonly List<int> _toClose = [];
     private int _wakeRead = -1;
     private int _wakeWrite = -1;
-    private bool _isOver;
+    private bool _isDisposed;
 
     /// <summary>Starts watching a file descriptor and takes ownership of it.</summary>
     /// <param name="events">The events to wait for; see poll(2).</param>
@@ -24,7 +24,7 @@ internal sealed unsafe class EventThread(string name) : IDisposable
     {
         lock (_gate)
         {
-            if (_isOver)
+            if (_isDisposed)
             {
                 _ = Libc.close(descriptor);
                 return;
@@ -48,11 +48,11 @@ internal sealed unsafe class EventThread(string name) : IDisposable
 
     /// <summary>Runs an action on the calling thread, mutually exclusive with the callbacks. Does nothing after
     /// disposal.</summary>
-    public void InTurn(Action action)
+    public void RunExclusive(Action action)
     {
-        lock (_turn)
+        lock (_callbackLock)
         {
-            if (!_isOver)
+            if (!_isDisposed)
             {
                 action();
             }
@@ -62,10 +62,10 @@ internal sealed unsafe class EventThread(string name) : IDisposable
     /// <summary>Stops the thread, which closes all descriptors. No callback runs after this returns.</summary>
     public void Dispose()
     {
-        lock (_turn)
+        lock (_callbackLock)
         lock (_gate)
         {
-            _isOver = true;
+            _isDisposed = true;
             _toClose.AddRange(_watched.Keys);
             _watched.Clear();
             Wake();
@@ -74,7 +74,7 @@ internal sealed unsafe class EventThread(string name) : IDisposable
 
     private void Wake()
     {
-        if (_wakeWrite < 0 && !_isOver)
+        if (_wakeWrite < 0 && !_isDisposed)
         {
             var ends = stackalloc int[2];
             if (Libc.pipe2(ends, NativeProcess.CloseOnExec | NativeProcess.NonBlocking) != 0)
@@ -113,7 +113,7 @@ internal sealed unsafe class EventThread(string name) : IDisposable
             {
                 if (next.Entries[index].Happened != 0)
                 {
-                    InTurn(next.Actions[index - 1]);
+                    RunExclusive(next.Actions[index - 1]);
                 }
             }
         }
@@ -130,7 +130,7 @@ internal sealed unsafe class EventThread(string name) : IDisposable
             }
 
             _toClose.Clear();
-            if (_isOver)
+            if (_isDisposed)
             {
                 _ = Libc.close(_wakeRead);
                 _ = Libc.close(_wakeWrite);

@@ -14,7 +14,7 @@ internal sealed class LineSplitter(Action<string, bool> line)
     private bool _isCut;
 
     /// <summary>Processes the next chunk of output.</summary>
-    public void Take(ReadOnlySpan<byte> bytes)
+    public void Append(ReadOnlySpan<byte> bytes)
     {
         while (bytes.IndexOf((byte)'\n') is >= 0 and var end)
         {
@@ -27,7 +27,7 @@ internal sealed class LineSplitter(Action<string, bool> line)
     }
 
     /// <summary>Delivers the final line if it has no trailing newline.</summary>
-    public void End()
+    public void Flush()
     {
         if (_begun.Length > 0)
         {

@@ -21,17 +21,17 @@ internal static unsafe class NativeProcess
     public const int SetFlags = 4;
 
     /// <summary>F_DUPFD_CLOEXEC: duplicates a descriptor with close-on-exec set.</summary>
-    public const int DuplicateClosed = 1030;
-    public const int ProcessByNumber = 1;
+    public const int DuplicateCloseOnExec = 1030;
+    public const int ProcessByPid = 1;
     public const int ProcessByDescriptor = 3;
     public const int WaitExited = 4;
     public const int WaitNoHang = 1;
 
     /// <summary>PRIO_PROCESS: selects a process, or a single thread by its thread ID.</summary>
-    public const int OneProcess = 0;
+    public const int PrioProcess = 0;
 
     /// <summary>WNOWAIT: reports the child's status without reaping it, so that it stays a zombie.</summary>
-    public const int WaitOnlyLook = 0x01000000;
+    public const int WaitNoReap = 0x01000000;
     public const short PollIn = 1;
     public const long PidfdOpenCall = 434;
 
@@ -49,7 +49,7 @@ internal static unsafe class NativeProcess
 
     /// <summary>The siginfo_t that waitid fills in, padded to its full 128 bytes.</summary>
     [StructLayout(LayoutKind.Sequential, Size = 128)]
-    public struct ChildEnd
+    public struct SignalInfo
     {
         public int Signal;
         public int Error;

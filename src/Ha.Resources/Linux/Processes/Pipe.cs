@@ -41,7 +41,7 @@ internal sealed unsafe class Pipe
     public int WriteEnd => _writeEnd;
 
     /// <summary>True if some of the data was discarded.</summary>
-    public bool IsCut { get; private set; }
+    public bool IsTruncated { get; private set; }
 
     /// <summary>Reads all available data without blocking.</summary>
     [SkipLocalsInit]
@@ -64,14 +64,14 @@ internal sealed unsafe class Pipe
             }
 
             Keep(new ReadOnlySpan<byte>(buffer, (int)count));
-            _lines?.Take(new ReadOnlySpan<byte>(buffer, (int)count));
+            _lines?.Append(new ReadOnlySpan<byte>(buffer, (int)count));
         }
     }
 
     /// <summary>Returns the data read so far as text, with the middle omitted if it was too long.</summary>
     public string Text()
     {
-        if (!IsCut)
+        if (!IsTruncated)
         {
             return Encoding.UTF8.GetString([.. _first.ToArray(), .. _last]);
         }
@@ -96,12 +96,12 @@ internal sealed unsafe class Pipe
         var room = _half - (int)_first.Length;
         var fits = Math.Min(room, bytes.Length);
         _first.Write(bytes[..fits]);
-        IsCut |= bytes.Length - fits > _half;
+        IsTruncated |= bytes.Length - fits > _half;
         foreach (var item in bytes[Math.Max(fits, bytes.Length - _half)..])
         {
             if (_last.Count == _half)
             {
-                IsCut = true;
+                IsTruncated = true;
                 _last.Dequeue();
             }
 

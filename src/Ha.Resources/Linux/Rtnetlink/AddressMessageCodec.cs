@@ -12,7 +12,7 @@ internal sealed record AddressMessage(bool IsNew, int Device, IPAddress Address,
 {
     /// <summary>IPv6 only: true to leave the prefix route alone (IFA_F_NOPREFIXROUTE). Otherwise the route would
     /// inherit this address's limited lifetime.</summary>
-    public bool LeavesRoute { get; init; }
+    public bool NoPrefixRoute { get; init; }
 
     /// <summary>IPv4 only: true if this is a secondary address, because the interface already had an address in the
     /// same subnet.</summary>
@@ -70,7 +70,8 @@ internal static class AddressMessageCodec
         {
             Span<byte> number = stackalloc byte[4];
             BinaryPrimitives.WriteUInt32LittleEndian(
-                number, !isV6 ? 0 : request.LeavesRoute ? NoDuplicateDetection | NoPrefixRoute : NoDuplicateDetection);
+                number,
+                !isV6 ? 0 : request.NoPrefixRoute ? NoDuplicateDetection | NoPrefixRoute : NoDuplicateDetection);
             at = Put(message, at, FlagsAttribute, number);
             if (request.LeaseSeconds > 0)
             {
@@ -149,7 +150,7 @@ internal static class AddressMessageCodec
             {
                 // For IPv6, the same flag bit means a temporary address instead.
                 IsSecondary = size == 4 && (flags & Secondary) != 0,
-                LeavesRoute = size == 16 && (flags & NoPrefixRoute) != 0,
+                NoPrefixRoute = size == 16 && (flags & NoPrefixRoute) != 0,
             };
         return request is not null;
     }

@@ -69,7 +69,7 @@ internal static class LinkMessageCodec
     }
 
     /// <summary>Encodes a request to set an interface up or down.</summary>
-    public static int EncodeSwitch(int device, bool isUp, Span<byte> message) =>
+    public static int EncodeSetUp(int device, bool isUp, Span<byte> message) =>
         End(message, Begin(message, New, RequestWithAck, device, isUp ? Up : 0, Up));
 
     /// <summary>Encodes a request to delete an interface.</summary>

@@ -9,7 +9,7 @@ internal static class Netlink
     public const int Absent = 99;
     public const int NoDevice = 19;
 
-    private const int MaxTries = 5;
+    private const int MaxAttempts = 5;
 
     /// <summary>Adds an address or renews its lifetime.</summary>
     /// <returns>0 on success, otherwise an errno value.</returns>
@@ -35,7 +35,7 @@ internal static class Netlink
         do
         {
             found.Clear();
-            error = socket.AskForAll(request[..length], (message, _) =>
+            error = socket.Dump(request[..length], (message, _) =>
             {
                 if (AddressMessageCodec.TryDecode(message, out var address, out var _))
                 {
@@ -43,7 +43,7 @@ internal static class Netlink
                 }
             });
         }
-        while (error == NetlinkSocket.Interrupted && ++tries < MaxTries);
+        while (error == NetlinkSocket.Interrupted && ++tries < MaxAttempts);
         return found;
     }
 
@@ -53,12 +53,12 @@ internal static class Netlink
     private static int Change(AddressMessage request, ushort flags)
     {
         Span<byte> message = stackalloc byte[AddressMessageCodec.MaxBytes];
-        return Talk(message[..AddressMessageCodec.Encode(request, flags, message)]);
+        return SendRequest(message[..AddressMessageCodec.Encode(request, flags, message)]);
     }
 
-    private static int Talk(Span<byte> message)
+    private static int SendRequest(Span<byte> message)
     {
         using var socket = new NetlinkSocket();
-        return socket.Ask(message);
+        return socket.Request(message);
     }
 }

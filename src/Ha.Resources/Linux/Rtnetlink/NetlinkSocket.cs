@@ -54,7 +54,7 @@ internal sealed unsafe class NetlinkSocket : IDisposable
     /// <summary>Sends a request and waits for the kernel's acknowledgment. The sequence number is written into the
     /// message.</summary>
     /// <returns>0 on success, otherwise an errno value.</returns>
-    public int Ask(Span<byte> message)
+    public int Request(Span<byte> message)
     {
         if (OpenError != 0)
         {
@@ -93,7 +93,7 @@ internal sealed unsafe class NetlinkSocket : IDisposable
     /// <summary>Sends a dump request and passes each message of the reply to the callback.</summary>
     /// <returns>0 on success, otherwise an errno value; <see cref="Interrupted"/> if the data changed during the
     /// dump.</returns>
-    public int AskForAll(Span<byte> message, ReadOnlySpanAction<byte, int> take)
+    public int Dump(Span<byte> message, ReadOnlySpanAction<byte, int> take)
     {
         if (OpenError != 0)
         {

@@ -22,11 +22,11 @@ public static class RouteText
     /// <returns>The route and an empty string, or null and an error message.</returns>
     public static (Route? Route, string Problem) Read(string text)
     {
-        var reading = new Reading(new WordCursor(text));
-        return reading.Whole();
+        var reading = new Parser(new WordCursor(text));
+        return reading.Parse();
     }
 
-    private sealed class Reading(WordCursor words)
+    private sealed class Parser(WordCursor words)
     {
         private readonly List<RouteHop> _hops = [];
         private readonly List<RouteMetric> _metrics = [];
@@ -35,7 +35,7 @@ public static class RouteText
         private bool _isOnLink;
         private bool _isInHop;
 
-        public (Route? Route, string Problem) Whole()
+        public (Route? Route, string Problem) Parse()
         {
             while (words.TryNext(out var word))
             {
@@ -99,7 +99,7 @@ public static class RouteText
                     }
                     else
                     {
-                        words.Wrong($"'{scope}' is no scope; write one of {string.Join(", ", s_scopes.Keys)}");
+                        words.Fail($"'{scope}' is no scope; write one of {string.Join(", ", s_scopes.Keys)}");
                     }
 
                     break;
@@ -122,7 +122,7 @@ public static class RouteText
         {
             if (_route.To.Length >= 0)
             {
-                words.Wrong($"'{word}' is not known here");
+                words.Fail($"'{word}' is not known here");
             }
             else if (words.Prefix(word) is { } prefix)
             {

@@ -22,14 +22,14 @@ public static class RuleText
 
         if (words.Problem.Length == 0 && rule.Action == "table" && rule.Table.Length == 0)
         {
-            words.Wrong("it names no table; write one such as from 192.0.2.0/24 table 100");
+            words.Fail("it names no table; write one such as from 192.0.2.0/24 table 100");
         }
 
         return words.Problem.Length > 0 ? (null, words.Problem) : (rule with { IsIpv6 = words.IsIpv6 ?? false }, "");
     }
 
     // Returns null for a zero-length prefix, because "from all" is the same as no "from".
-    private static NetworkPrefix? Part(NetworkPrefix? prefix) => prefix is { Length: > 0 } ? prefix : null;
+    private static NetworkPrefix? NullIfAll(NetworkPrefix? prefix) => prefix is { Length: > 0 } ? prefix : null;
 
     private static RoutingRule? Take(string word, RoutingRule rule, WordCursor words)
     {
@@ -43,9 +43,9 @@ public static class RuleText
             case "not":
                 return rule with { IsNot = true };
             case "from":
-                return rule with { From = Part(words.Prefix(words.Text(word))) };
+                return rule with { From = NullIfAll(words.Prefix(words.Text(word))) };
             case "to":
-                return rule with { To = Part(words.Prefix(words.Text(word))) };
+                return rule with { To = NullIfAll(words.Prefix(words.Text(word))) };
             case "table" or "lookup":
                 return rule with { Table = words.Text(word) };
             case "goto":
@@ -76,7 +76,7 @@ public static class RuleText
                 var name = words.Text(word);
                 if (!s_protocols.TryGetValue(name, out var number) && !byte.TryParse(name, out number))
                 {
-                    words.Wrong($"'{name}' is no protocol that is known here; write its number");
+                    words.Fail($"'{name}' is no protocol that is known here; write its number");
                 }
 
                 return rule with { Protocol = number };
@@ -89,7 +89,7 @@ public static class RuleText
             case "suppress_prefixlength" or "suppress_prefixlen" or "sup_prefixlen" or "sup_pl":
                 return rule with { LongerThan = words.Number(word, 128) };
             default:
-                words.Wrong($"'{word}' is not known here");
+                words.Fail($"'{word}' is not known here");
                 return null;
         }
     }

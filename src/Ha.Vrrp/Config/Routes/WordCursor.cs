@@ -34,14 +34,14 @@ internal sealed class WordCursor(string text)
     }
 
     /// <summary>Records an error, unless one is already recorded.</summary>
-    public void Wrong(string problem) => Problem = Problem.Length == 0 ? problem : Problem;
+    public void Fail(string problem) => Problem = Problem.Length == 0 ? problem : Problem;
 
     /// <summary>Reads the argument of the keyword <paramref name="of"/>.</summary>
     public string Text(string of)
     {
         if (!TryNext(out var word))
         {
-            Wrong($"nothing follows '{of}'");
+            Fail($"nothing follows '{of}'");
         }
 
         return word;
@@ -53,7 +53,7 @@ internal sealed class WordCursor(string text)
         var name = Text(of);
         if (name.Length > 15 || name.Contains('/', StringComparison.Ordinal))
         {
-            Wrong($"'{name}' is no name of an interface");
+            Fail($"'{name}' is no name of an interface");
         }
 
         return name;
@@ -68,7 +68,7 @@ internal sealed class WordCursor(string text)
             return number;
         }
 
-        Wrong($"'{word}' after '{of}' is no number from 0 to {most}");
+        Fail($"'{word}' after '{of}' is no number from 0 to {most}");
         return 0;
     }
 
@@ -83,7 +83,7 @@ internal sealed class WordCursor(string text)
             return new NumberRange(first, last);
         }
 
-        Wrong($"'{word}' after '{of}' is no number or range such as 10-20");
+        Fail($"'{word}' after '{of}' is no number or range such as 10-20");
         return new NumberRange(0, 0);
     }
 
@@ -98,7 +98,7 @@ internal sealed class WordCursor(string text)
             return (mark, mask);
         }
 
-        Wrong($"'{word}' after '{of}' is no mark such as 0x10 or 0x10/0xff");
+        Fail($"'{word}' after '{of}' is no mark such as 0x10 or 0x10/0xff");
         return (0, 0);
     }
 
@@ -114,10 +114,10 @@ internal sealed class WordCursor(string text)
 
         if (TryAddress(word, out var address))
         {
-            return Same(address) ? address : null;
+            return CheckFamily(address) ? address : null;
         }
 
-        Wrong($"'{word}' after '{of}' is no address");
+        Fail($"'{word}' after '{of}' is no address");
         return null;
     }
 
@@ -132,7 +132,7 @@ internal sealed class WordCursor(string text)
         var parts = word.Split('/');
         if (parts.Length > 2 || !TryAddress(parts[0], out var address))
         {
-            Wrong($"'{word}' is neither a network, such as 10.1.0.0/16, nor a word that is known here");
+            Fail($"'{word}' is neither a network, such as 10.1.0.0/16, nor a word that is known here");
             return null;
         }
 
@@ -141,23 +141,23 @@ internal sealed class WordCursor(string text)
         if (parts.Length == 2
             && (!int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out length) || length > most))
         {
-            Wrong($"'{word}' has no right length; write 0 to {most} after the /");
+            Fail($"'{word}' has no right length; write 0 to {most} after the /");
             return null;
         }
 
-        var network = new IPNetwork(Begin(address, length), length);
+        var network = new IPNetwork(NetworkAddress(address, length), length);
         if (!network.BaseAddress.Equals(address))
         {
-            Wrong($"'{word}' is an address in a network; write {network}");
+            Fail($"'{word}' is an address in a network; write {network}");
         }
 
-        return Same(address) ? new NetworkPrefix(address, length) : null;
+        return CheckFamily(address) ? new NetworkPrefix(address, length) : null;
     }
 
     /// <summary>Sets the address family from the word "inet" or "inet6".</summary>
-    public void Family(string word) => _ = Same(word == "inet6" ? IPAddress.IPv6Any : IPAddress.Any);
+    public void Family(string word) => _ = CheckFamily(word == "inet6" ? IPAddress.IPv6Any : IPAddress.Any);
 
-    private static IPAddress Begin(IPAddress address, int length)
+    private static IPAddress NetworkAddress(IPAddress address, int length)
     {
         var bytes = address.GetAddressBytes();
         for (var at = 0; at < bytes.Length; at++)
@@ -186,12 +186,12 @@ internal sealed class WordCursor(string text)
         return uint.TryParse(isMarked ? word[2..] : word, style, CultureInfo.InvariantCulture, out number);
     }
 
-    private bool Same(IPAddress address)
+    private bool CheckFamily(IPAddress address)
     {
         var isIpv6 = address.AddressFamily == AddressFamily.InterNetworkV6;
         if (IsIpv6 is { } known && known != isIpv6)
         {
-            Wrong("it has addresses of IPv4 and of IPv6");
+            Fail("it has addresses of IPv4 and of IPv6");
             return false;
         }
 

@@ -19,8 +19,8 @@ public sealed class AlertReceiverTests : IDisposable
     public AlertReceiverTests()
     {
         var store = new SecretStore(_folder, null);
-        Assert.Equal("", store.Keep("mail", "secret"));
-        Assert.Equal("", store.Keep("chat", "Bearer abc"));
+        Assert.Equal("", store.Save("mail", "secret"));
+        Assert.Equal("", store.Save("chat", "Bearer abc"));
         _receivers = new AlertReceivers(store, _journal.Add);
     }
 
@@ -35,7 +35,7 @@ public sealed class AlertReceiverTests : IDisposable
     {
         using var server = new MailServer();
         var answer = await Tell(Alert.Mail, "ops@example.com", ("server", $"127.0.0.1:{server.Port}"), ("from", "ha@web.example"));
-        Assert.Equal(AlertAnswer.Told, answer);
+        Assert.Equal(DeliveryResult.Delivered, answer);
         var mail = Assert.Single(server.Mails);
         Assert.StartsWith("plain\n", mail, StringComparison.Ordinal);
         Assert.Contains("\nTo: ops@example.com\n", mail, StringComparison.Ordinal);
@@ -53,12 +53,12 @@ public sealed class AlertReceiverTests : IDisposable
         (string, string)[] settings =
             [("server", $"127.0.0.1:{server.Port}"), ("user", "ha"), ("password", "secret://mail")];
         var refused = await Tell(Alert.Mail, "ops@example.com", settings);
-        Assert.Contains("SSL", refused.Trouble, StringComparison.Ordinal);
+        Assert.Contains("SSL", refused.Error, StringComparison.Ordinal);
         Assert.False(refused.IsFinal);
-        Assert.Equal(AlertAnswer.Told, await Tell(Alert.Mail, "ops@example.com", [.. settings, ("tls", "auto")]));
+        Assert.Equal(DeliveryResult.Delivered, await Tell(Alert.Mail, "ops@example.com", [.. settings, ("tls", "auto")]));
         Assert.StartsWith("tls signed in\n", Assert.Single(server.Mails), StringComparison.Ordinal);
         var missing = await Tell(Alert.Mail, "ops@example.com", ("password", "secret://other"));
-        Assert.Contains("ha secret set other", missing.Trouble, StringComparison.Ordinal);
+        Assert.Contains("ha secret set other", missing.Error, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -68,7 +68,7 @@ public sealed class AlertReceiverTests : IDisposable
     {
         using var server = new MailServer(refusal: refusal);
         var answer = await Tell(Alert.Mail, "ops@example.com", ("server", $"127.0.0.1:{server.Port}"));
-        Assert.Contains(refusal[4..], answer.Trouble, StringComparison.Ordinal);
+        Assert.Contains(refusal[4..], answer.Error, StringComparison.Ordinal);
         Assert.Equal(isFinal, answer.IsFinal);
     }
 
@@ -85,7 +85,7 @@ public sealed class AlertReceiverTests : IDisposable
         var said = (await JsonNode.ParseAsync(request.Request.InputStream))!;
         request.Response.StatusCode = 204;
         request.Response.Close();
-        Assert.Equal(AlertAnswer.Told, await telling);
+        Assert.Equal(DeliveryResult.Delivered, await telling);
         Assert.Equal("ha/alert/1", (string?)said["schema"]);
         Assert.Equal("resource", (string?)said["kind"]);
         Assert.Equal("it broke\r\nBcc: x@y", (string?)said["details"]!["desc"]);
@@ -106,7 +106,7 @@ public sealed class AlertReceiverTests : IDisposable
         var request = await server.GetContextAsync();
         request.Response.StatusCode = code;
         request.Response.Close();
-        Assert.Equal(new AlertAnswer($"127.0.0.1 answers {code}", isFinal), await telling);
+        Assert.Equal(new DeliveryResult($"127.0.0.1 answers {code}", isFinal), await telling);
     }
 
     [Fact]
@@ -117,22 +117,22 @@ public sealed class AlertReceiverTests : IDisposable
         _timeout = TimeSpan.FromSeconds(0.2);
         var port = ((IPEndPoint)silent.LocalEndpoint).Port;
         Assert.Equal(
-            new AlertAnswer("no answer for 0.2 s", false),
+            new DeliveryResult("no answer for 0.2 s", false),
             await Tell(Alert.Mail, "ops@example.com", ("server", $"127.0.0.1:{port}")));
-        Assert.Equal(new AlertAnswer("no answer for 0.2 s", false), await Tell(Alert.Webhook, $"http://127.0.0.1:{port}/"));
+        Assert.Equal(new DeliveryResult("no answer for 0.2 s", false), await Tell(Alert.Webhook, $"http://127.0.0.1:{port}/"));
     }
 
     [Fact]
     public async Task The_journal_gets_a_line()
     {
-        Assert.Equal(AlertAnswer.Told, await Tell(Alert.Journal, ""));
+        Assert.Equal(DeliveryResult.Delivered, await Tell(Alert.Journal, ""));
         Assert.Equal([@"alert ops: start of vip on n2: it broke\u000d\u000aBcc: x@y [5001-1000000000-ops]"], _journal);
     }
 
     private static string Unfolded(string mail) => mail.Replace("\n ", " ", StringComparison.Ordinal)
         .Replace("\n\t", " ", StringComparison.Ordinal);
 
-    private Task<AlertAnswer> Tell(string path, string recipient, params (string Name, string Value)[] parameters)
+    private Task<DeliveryResult> Tell(string path, string recipient, params (string Name, string Value)[] parameters)
     {
         var alert = new Alert
         {
@@ -144,8 +144,8 @@ public sealed class AlertReceiverTests : IDisposable
         var happened = new AlertEvent("resource", "n2", ValueMap<string>.Of(
             [new("task", "start"), new("rsc", "vip"), new("desc", "it broke\r\nBcc: x@y")]));
         var cib = Cib.Empty with { Configuration = Configuration.Empty with { ClusterName = "web" } };
-        return _receivers.Tell(
-            AlertNotice.Of(alert, recipient, new AlertEntry(5001, happened, s_at, s_at.ToUnixTimeSeconds()), cib),
+        return _receivers.Send(
+            AlertNotification.Of(alert, recipient, new AlertEntry(5001, happened, s_at, s_at.ToUnixTimeSeconds()), cib),
             CancellationToken.None);
     }
 }

@@ -22,12 +22,12 @@ public sealed class WebhookReceiverTests
         var happened = new AlertEvent("node", "n1", ValueMap<string>.Of([new("desc", "member")]));
         for (var number = 1; number <= Events; number++)
         {
-            var answer = await receiver.Tell(
-                AlertNotice.Of(
+            var answer = await receiver.Send(
+                AlertNotification.Of(
                     alert, $"http://{web.LocalEndpoint}/", new AlertEntry(number, happened, DateTimeOffset.UnixEpoch, 0),
                     Cib.Empty),
                 end.Token);
-            Assert.Equal("", answer.Trouble);
+            Assert.Equal("", answer.Error);
         }
 
         Assert.Equal(Events, await taken);

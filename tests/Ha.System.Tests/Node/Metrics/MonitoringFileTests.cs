@@ -67,7 +67,7 @@ public sealed partial class MonitoringFileTests
 
     private static async Task<IEnumerable<string>> Names()
     {
-        var board = new MetricBoard();
+        var board = new MetricsSnapshot();
         foreach (var metric in ClusterMetrics.All)
         {
             board.Add(metric, 1);

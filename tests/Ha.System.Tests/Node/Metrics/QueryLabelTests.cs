@@ -75,7 +75,7 @@ public sealed partial class QueryLabelTests
     {
         var time = new FakeTimeProvider(DateTimeOffset.FromUnixTimeSeconds(1_000_000_000));
         await using var node = await TestNode.Start();
-        await using var desk = new MetricsDesk("i1", node, new PlanMemory(), time, RouterReadings.Of(node.Socket))
+        await using var desk = new MetricsCollector("i1", node, new PlanCache(), time, RouterReadings.Of(node.Socket))
         {
             Alerts = () => [new AlertCounts("ops", 1, 0, 1)],
         };
@@ -91,12 +91,12 @@ public sealed partial class QueryLabelTests
         ])
         {
             node.Become(CibChanges.Apply(node.View.Cib, change).Cib);
-            desk.Hear(node.View, [new CommittedChange(3, ++index, "", "n1", change, "")]);
+            desk.OnCommitted(node.View, [new CommittedChange(3, ++index, "", "n1", change, "")]);
             time.Advance(TimeSpan.FromSeconds(2));
             await desk.Text("", CancellationToken.None);
         }
 
-        var board = new MetricBoard();
+        var board = new MetricsSnapshot();
         RouterReadings.Add(board, s_router, "n1");
         using var meter = new MetricMeter(ClusterMetrics.MeterName, ClusterMetrics.All);
         using var text = new PrometheusText(meter, namesCluster: false);

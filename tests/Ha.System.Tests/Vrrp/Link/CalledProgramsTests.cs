@@ -20,7 +20,7 @@ public sealed class CalledProgramsTests
     {
         var check = new VrrpCheck { Id = "c", Command = command.Split(' ').ToValueList(), Timeout = TimeSpan.FromMinutes(1) };
         await using var watch = new TrackWatch(PlanOf([], [check]), (_, _, _) => { }, _ => { });
-        await watch.First();
+        await watch.RunInitialChecks();
         Assert.Equal(isGood, watch.States[0]!.Value.IsGood);
     }
 
@@ -32,10 +32,10 @@ public sealed class CalledProgramsTests
         await File.WriteAllTextAsync(program, $"#!/bin/sh\necho begin \"$@\" >> {said}\necho end >> {said}\n");
         File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         var problems = new List<string>();
-        await using (var notices = new RoleNotices(PlanOf([program, "one"], []), "a", problems.Add))
+        await using (var notices = new RoleNotifier(PlanOf([program, "one"], []), "a", problems.Add))
         {
-            notices.Tell(0, Change(VirtualRouterRole.Backup, VirtualRouterRole.Active));
-            notices.Tell(0, Change(VirtualRouterRole.Active, VirtualRouterRole.Fault));
+            notices.Enqueue(0, Change(VirtualRouterRole.Backup, VirtualRouterRole.Active));
+            notices.Enqueue(0, Change(VirtualRouterRole.Active, VirtualRouterRole.Fault));
         }
 
         Assert.Equal([], problems);
@@ -60,11 +60,11 @@ public sealed class CalledProgramsTests
             NotifyOf = ValueMap<ValueList<string>>.Of([new("active", [program, "up", "a b"])]),
         };
         var problems = new List<string>();
-        await using (var notices = new RoleNotices(
+        await using (var notices = new RoleNotifier(
             plan with { Routers = [plan.Routers[0] with { Source = router }] }, "a", problems.Add))
         {
-            notices.Tell(0, Change(VirtualRouterRole.Backup, VirtualRouterRole.Active));
-            notices.Tell(0, Change(VirtualRouterRole.Active, VirtualRouterRole.Initialize));
+            notices.Enqueue(0, Change(VirtualRouterRole.Backup, VirtualRouterRole.Active));
+            notices.Enqueue(0, Change(VirtualRouterRole.Active, VirtualRouterRole.Initialize));
         }
 
         Assert.Equal([], problems);
@@ -100,7 +100,7 @@ public sealed class CalledProgramsTests
         var problems = new List<string>();
         await using (var watch = new TrackWatch(PlanOf([], [check]), (_, _, _) => { }, problems.Add))
         {
-            await watch.First();
+            await watch.RunInitialChecks();
             Assert.Equal(refusal.Length == 0, watch.States[0]!.Value.IsGood);
         }
 
@@ -130,7 +130,7 @@ public sealed class CalledProgramsTests
         }
 
         await using var watch = new TrackWatch(PlanOf([], [new VrrpCheck { Id = "c", File = path }]), (_, _, _) => { }, _ => { });
-        await watch.First().WaitAsync(TimeSpan.FromMinutes(1));
+        await watch.RunInitialChecks().WaitAsync(TimeSpan.FromMinutes(1));
         Assert.Equal(isGood, watch.States[0]!.Value.IsGood);
         Directory.Delete(folder, recursive: true);
     }

@@ -29,7 +29,7 @@ public sealed class RoleAlertsTests
         {
             for (var count = 0; count < 5; count++)
             {
-                way.Tell(Change(VirtualRouterRole.Active));
+                way.Enqueue(Change(VirtualRouterRole.Active));
             }
 
             await told.WaitAsync(TimeSpan.FromMinutes(1));
@@ -47,7 +47,7 @@ public sealed class RoleAlertsTests
         var sent = Answer(web, 1, [.. "HTTP/1.1 200 OK\r\nContent-Length: 600000000\r\n\r\n"u8, .. new byte[64 * 1024 * 1024]]);
         await using (var way = new RoleAlerts(new VrrpAlerts { Webhook = $"http://{web.LocalEndpoint}/" }, "a", _ => { }))
         {
-            way.Tell(Change(VirtualRouterRole.Active));
+            way.Enqueue(Change(VirtualRouterRole.Active));
         }
 
         Assert.InRange(await sent.WaitAsync(TimeSpan.FromMinutes(1)), 0, 32 * 1024 * 1024);
@@ -63,7 +63,7 @@ public sealed class RoleAlertsTests
         var alerts = new VrrpAlerts { SmtpServer = $"{mail.LocalEndpoint}", SmtpFrom = "a@example.org", SmtpTo = ["b@example.org"] };
         await using (var way = new RoleAlerts(alerts, "a", problems.Add))
         {
-            way.Tell(Change(VirtualRouterRole.Active));
+            way.Enqueue(Change(VirtualRouterRole.Active));
         }
 
         await sent.WaitAsync(TimeSpan.FromMinutes(1));

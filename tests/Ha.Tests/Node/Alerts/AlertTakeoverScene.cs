@@ -16,8 +16,8 @@ public sealed partial class AlertTakeoverTests : IDisposable
 
     private readonly FakeTimeProvider _time = new(DateTimeOffset.FromUnixTimeSeconds(1_000_000_000));
     private readonly Receivers _receivers = new();
-    private readonly Dictionary<string, AlertDesk> _desks = [];
-    private readonly StepLog _steps = new();
+    private readonly Dictionary<string, AlertDispatcher> _desks = [];
+    private readonly ChangeJournal _steps = new();
     private readonly List<string> _log = [];
     private readonly List<CommittedChange> _past = [];
     private readonly Dictionary<string, string> _incarnations = new() { ["n1"] = "in1", ["n2"] = "in2" };
@@ -95,12 +95,12 @@ public sealed partial class AlertTakeoverTests : IDisposable
 
     private Task<bool> Mark(string node, string text)
     {
-        Commit(new CibChange.SetAttribute(node, AlertMark.Attribute, text, false, ""));
+        Commit(new CibChange.SetAttribute(node, DeliveryCursor.Attribute, text, false, ""));
         return Task.FromResult(true);
     }
 
     // The cluster knows that all but one receiver have everything, and that one what came first.
-    private bool IsMarked(long last, string node = "n1") => AlertMark.Of(_cib.Status.Find(node)!) is { } mark
+    private bool IsMarked(long last, string node = "n1") => DeliveryCursor.Of(_cib.Status.Find(node)!) is { } mark
         && mark.All >= last * 1000 && mark.Late.Count == 1 && mark.Late.Values.Single() / 1000 == 1;
 
     private long Commit(params CibChange[] changes)
@@ -117,15 +117,15 @@ public sealed partial class AlertTakeoverTests : IDisposable
             _steps.Add(ViewOf("n1"), committed, now);
             foreach (var (node, desk) in _desks)
             {
-                desk.Hear(before, ViewOf(node), committed, now);
+                desk.OnCommitted(before, ViewOf(node), committed, now);
             }
 
             return _index;
         }
     }
 
-    private void Add(string node) => _desks.Add(node, new AlertDesk(
-        _hasHistory ? new AlertPast((query, _) => Task.FromResult(new HistoryAnswer(Steps(query), "")), _time) : null,
+    private void Add(string node) => _desks.Add(node, new AlertDispatcher(
+        _hasHistory ? new AlertReplay((query, _) => Task.FromResult(new HistoryAnswer(Steps(query), "")), _time) : null,
         new Cable(node, _receivers), _time, Say, text => Mark(node, text)));
 
     private IReadOnlyList<HistoryItem> Steps(HistoryQuery query)
@@ -150,7 +150,7 @@ public sealed partial class AlertTakeoverTests : IDisposable
             Add(node);
             var before = _past.SkipLast(kept)
                 .Aggregate(_first, (cib, committed) => CibChanges.Apply(cib, committed.Change).Cib);
-            _desks[node].Hear(
+            _desks[node].OnCommitted(
                 before, ViewOf(node) with { Epoch = new EpochState.Inactive("it boots", false, TimeSpan.Zero) },
                 _past.TakeLast(kept).ToValueList(), _time.GetUtcNow());
         }
@@ -203,7 +203,7 @@ public sealed partial class AlertTakeoverTests : IDisposable
 
     private sealed class Cable(string node, Receivers receivers) : IAlertReceiver
     {
-        public Task<AlertAnswer> Tell(AlertNotice notice, CancellationToken cancel) =>
+        public Task<DeliveryResult> Send(AlertNotification notice, CancellationToken cancel) =>
             Task.FromResult(receivers.Tell(node, notice));
     }
 
@@ -231,14 +231,14 @@ public sealed partial class AlertTakeoverTests : IDisposable
             }
         }
 
-        public AlertAnswer Tell(string node, AlertNotice notice)
+        public DeliveryResult Tell(string node, AlertNotification notice)
         {
             lock (_gate)
             {
                 if (_unplugged.Contains(node) || Dead.Contains(notice.Recipient)
                     || notice.Alert.Parameters.GetValueOrDefault("server") == "wrong")
                 {
-                    return new AlertAnswer("dead", IsFinal: false);
+                    return new DeliveryResult("dead", IsFinal: false);
                 }
 
                 if (!_got.TryGetValue(notice.Recipient, out var list))
@@ -246,8 +246,8 @@ public sealed partial class AlertTakeoverTests : IDisposable
                     _got.Add(notice.Recipient, list = []);
                 }
 
-                list.Add(AlertText.Of(notice.Happened));
-                return AlertAnswer.Told;
+                list.Add(AlertText.Of(notice.Event));
+                return DeliveryResult.Delivered;
             }
         }
 

@@ -166,8 +166,8 @@ public sealed partial class AlertTakeoverTests
     {
         Commit(Epoch("n1", "n1", "n2"));
         var last = Commit(Failure(1));
-        Pass(TimeSpan.FromSeconds(1), () => AlertMark.Of(_cib.Status.Find("n1")!) is { Late.Count: 0 } mark && mark.All == AlertEntry.EndOf(last));
-        Pass(TimeSpan.FromSeconds(1), () => !_desks["n1"].IsTelling);
+        Pass(TimeSpan.FromSeconds(1), () => DeliveryCursor.Of(_cib.Status.Find("n1")!) is { Late.Count: 0 } mark && mark.All == AlertEntry.EndOf(last));
+        Pass(TimeSpan.FromSeconds(1), () => !_desks["n1"].IsFlushing);
         Commit(new CibChange.LeaveNode("n1", _time.GetUtcNow().ToUnixTimeSeconds()));
         PowerOff("n1");
         Commit(Epoch("n2", "n2"));
@@ -186,7 +186,7 @@ public sealed partial class AlertTakeoverTests
         Pass(TimeSpan.FromSeconds(1), () => IsMarked(last));
         var alone = _desks["n1"];
         var (before, known) = Cut("n1");
-        alone.Hear(
+        alone.OnCommitted(
             before, new ReplicaView("n1", before, new EpochState.Inactive("cut", false, TimeSpan.Zero), known, []), [],
             _time.GetUtcNow());
         Commit(Epoch("n2", "n2"));
@@ -196,7 +196,7 @@ public sealed partial class AlertTakeoverTests
         // It comes back, and hears what happened meanwhile.
         lock (_desks)
         {
-            alone.Hear(before, ViewOf("n1"), _past.Skip((int)known).ToValueList(), _time.GetUtcNow());
+            alone.OnCommitted(before, ViewOf("n1"), _past.Skip((int)known).ToValueList(), _time.GetUtcNow());
         }
 
         Pass(TimeSpan.FromMinutes(2), () => true);
@@ -213,7 +213,7 @@ public sealed partial class AlertTakeoverTests
         _receivers.Dead.Add("http://x");
         Commit(Failure(0), Failure(1), Failure(2));
         Pass(TimeSpan.FromMinutes(21), () => Log().Contains("alert chat: dead; it was about: start of a0 on n2: no"));
-        Until(() => _desks["n1"].Counts.Single(count => count.Alert == "chat") is { Told: 1, Lost: > 0 } counts
+        Until(() => _desks["n1"].Counts.Single(count => count.Alert == "chat") is { Delivered: 1, Lost: > 0 } counts
             && counts.Lost + counts.Waiting == 3);
     }
 
@@ -228,9 +228,9 @@ public sealed partial class AlertTakeoverTests
         _receivers.Dead.Add("http://x");
         Commit(Failure(0));
         Until(() => Log().Count == 1);
-        Commit([.. Enumerable.Repeat(Failure(1), AlertBook.Limit + 3)]);
+        Commit([.. Enumerable.Repeat(Failure(1), AlertBacklog.Limit + 3)]);
         _receivers.Dead.Clear();
-        Pass(TimeSpan.FromSeconds(10), () => _receivers.Count("http://x") == 2 + AlertBook.Limit);
+        Pass(TimeSpan.FromSeconds(10), () => _receivers.Count("http://x") == 2 + AlertBacklog.Limit);
         Assert.Contains("alert chat: this node's history lacks events that may not have been told; see: ha events", Log());
     }
 
@@ -271,14 +271,14 @@ public sealed partial class AlertTakeoverTests
             }
             else
             {
-                Pass(TimeSpan.Zero, () => AlertMark.Of(_cib.Status.Find(coordinator)) is { } mark
+                Pass(TimeSpan.Zero, () => DeliveryCursor.Of(_cib.Status.Find(coordinator)) is { } mark
                     && mark.All == AlertEntry.EndOf(last) && mark.Late.Count <= 1);
             }
 
             PowerOff(goes);
             coordinator = stays;
             last = Commit(Epoch(stays, stays) with { FenceBasis = [goes] });
-            Pass(TimeSpan.Zero, () => AlertMark.Of(_cib.Status.Find(stays))?.All >= AlertEntry.EndOf(last));
+            Pass(TimeSpan.Zero, () => DeliveryCursor.Of(_cib.Status.Find(stays))?.All >= AlertEntry.EndOf(last));
             PowerOn(goes, random.Next(10));
             Commit(Epoch(stays, "n1", "n2"), Report(goes));
         }
@@ -292,10 +292,10 @@ public sealed partial class AlertTakeoverTests
     public void Of_attributes_only_those_are_told_that_somebody_asked_for()
     {
         var alert = new Alert { Id = "a", Path = "/x", Events = ["attributes"], Attributes = ["pingd"] };
-        var told = new[] { "pingd", "other", AlertMark.Attribute }
+        var told = new[] { "pingd", "other", DeliveryCursor.Attribute }
             .SelectMany(name => AlertChecks.Of(
                 new CibChange.SetAttribute("n1", name, "1", false, ""), Status.Empty, Status.Empty))
-            .Where(happened => AlertChecks.IsAsked(alert, happened)).Select(happened => happened.Details["attribute_name"]);
+            .Where(happened => AlertChecks.IsSubscribed(alert, happened)).Select(happened => happened.Details["attribute_name"]);
         Assert.Equal(["pingd"], told);
     }
 }

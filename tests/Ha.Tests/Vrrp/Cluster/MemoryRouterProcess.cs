@@ -28,14 +28,14 @@ internal sealed class MemoryRouterProcess : IRouterProcess
 
     public string Check(ValueMap<string> parameters) => "";
 
-    public Task<string> Begin(ValueMap<string> parameters, TimeSpan limit, CancellationToken cancel)
+    public Task<string> Start(ValueMap<string> parameters, TimeSpan limit, CancellationToken cancel)
     {
         _parameters = parameters;
         Become(VirtualRouterRole.Backup, RoleCause.Started);
         return Task.FromResult("");
     }
 
-    public Task<string> End(TimeSpan limit)
+    public Task<string> Stop(TimeSpan limit)
     {
         Die();
         _isHolding = false;
@@ -48,10 +48,10 @@ internal sealed class MemoryRouterProcess : IRouterProcess
 
     public bool HoldsAddresses(ValueMap<string> parameters) => _isHolding || KeepsAddresses;
 
-    public Task<RouterLook?> Look(CancellationToken cancel) => Task.FromResult(
-        Role is { } role ? new RouterLook(role, _isHolding, Epoch, TimeSpan.Zero, 0, "", "192.0.2.11") : null);
+    public Task<RouterStatus?> GetStatus(CancellationToken cancel) => Task.FromResult(
+        Role is { } role ? new RouterStatus(role, _isHolding, Epoch, TimeSpan.Zero, 0, "", "192.0.2.11") : null);
 
-    public Task<string> Ask(RouterOrder order, CancellationToken cancel)
+    public Task<string> Send(RouterOrder order, CancellationToken cancel)
     {
         switch (order.Kind)
         {
@@ -80,7 +80,7 @@ internal sealed class MemoryRouterProcess : IRouterProcess
         return Task.FromResult("");
     }
 
-    public Task NextNews(CancellationToken cancel) => Volatile.Read(ref _news).Task.WaitAsync(cancel);
+    public Task NextChange(CancellationToken cancel) => Volatile.Read(ref _news).Task.WaitAsync(cancel);
 
     public Task NextOrder(CancellationToken cancel) => Volatile.Read(ref _ordered).Task.WaitAsync(cancel);
 

@@ -148,7 +148,8 @@ internal sealed class RouterAgentWorld : IRouterFacts, IDisposable
         while (!isSo())
         {
             Assert.False(limit.IsCancellationRequested, $"waited for {what}");
-            await Task.WhenAny(NextChange(limit.Token), Process.NextNews(limit.Token), Process.NextOrder(limit.Token));
+            await Task.WhenAny(
+                NextChange(limit.Token), Process.NextChange(limit.Token), Process.NextOrder(limit.Token));
         }
     }
 

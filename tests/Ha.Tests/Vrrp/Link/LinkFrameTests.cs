@@ -105,7 +105,7 @@ public sealed class LinkFrameTests
     public void Requests_for_devices_read_back_as_what_the_kernel_says_of_them()
     {
         Span<byte> message = stackalloc byte[LinkMessageCodec.MaxBytes];
-        var length = LinkMessageCodec.EncodeSwitch(7, true, message);
+        var length = LinkMessageCodec.EncodeSetUp(7, true, message);
         Assert.True(LinkMessageCodec.TryDecode(message[..length], out var state));
         Assert.Equal(new LinkState(false, 7, true, false), state);
         length = LinkMessageCodec.EncodeDelete(7, message);

@@ -15,10 +15,10 @@ public sealed class TrackVerdictTests
     public void Rise_and_fall_count_results_in_a_row(int rise, int fall, string first, string results, string expected)
     {
         var check = new VrrpCheck { Id = "c", Rise = rise, Fall = fall };
-        var state = TrackVerdict.Take(check, null, first == "g", 0);
+        var state = TrackVerdict.Update(check, null, first == "g", 0);
         var said = results.Select(result =>
         {
-            state = TrackVerdict.Take(check, state, result == 'g', 0);
+            state = TrackVerdict.Update(check, state, result == 'g', 0);
             return state.IsGood ? '+' : '-';
         });
         Assert.Equal(expected, string.Concat(said));
@@ -74,7 +74,7 @@ public sealed class TrackVerdictTests
 
         // The first run crashes; the second knows what was before it.
         var second = new KernelSettings(memory, root);
-        second.Recall();
+        second.LoadOriginals();
         Assert.Empty(second.Apply(KernelSettingPlan.ForInterface("eth0", hasVirtualMac: true)));
         second.Restore();
         Assert.Equal("0 0 0 1 2", Now());

@@ -1,0 +1,73 @@
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
+
+namespace Ha.Actors.Execution;
+
+/// <summary>Tracks a node's shutdown: the request, the proposal that is in flight, and whether the node may still start
+/// operations.</summary>
+/// <param name="order">The shutdown request.</param>
+internal sealed class LeaveProgress(LeaveRequest order)
+{
+    private TimeSpan _busyAt = order.At;
+    private bool _isProposing;
+
+    /// <summary>True if the node must not start any operation, even a committed one. Either the daemon is restarting,
+    /// or the node has reported that it runs no resources.</summary>
+    public bool IsClosed { get; private set; } = order.KeepsResources;
+
+    /// <summary>True once the shutdown has finished and the daemon may exit.</summary>
+    public bool IsOver { get; private set; }
+
+    /// <summary>Returns the next step, or null if a proposal is in flight or the shutdown has finished.</summary>
+    public LeaveStep? Next(LeaveInputs situation)
+    {
+        if (!IsOver && IsClosed && !order.KeepsResources && !situation.View.IsActive)
+        {
+            // The leave may have been committed, and the other nodes may be continuing without this node's vote. Exit,
+            // so that this daemon cannot form another epoch.
+            IsOver = true;
+            return new LeaveStep.End(IsClean: true, "");
+        }
+
+        if (IsOver || _isProposing)
+        {
+            return null;
+        }
+
+        if (situation.IsBusy || IsSomethingUnderWay(situation.View.Cib))
+        {
+            _busyAt = situation.Now;
+        }
+
+        // After reporting that it runs no resources, the node repeats that report until it is committed or definitely
+        // fails.
+        var step = IsClosed && !order.KeepsResources
+            ? new LeaveStep.ProposeLeave()
+            : LeaveMachine.Next(order, situation with { BusyAt = _busyAt });
+        IsClosed |= step is LeaveStep.ProposeLeave;
+        IsOver = step is LeaveStep.End;
+        _isProposing = step is LeaveStep.ProposeLeave or LeaveStep.RequestShutdown;
+        return step;
+    }
+
+    /// <summary>Records the outcome of a proposal.</summary>
+    /// <returns>True if the node's leave was committed, which finishes the shutdown.</returns>
+    public bool OnAnswer(bool wasGone, ChangeOutcome outcome)
+    {
+        _isProposing = false;
+        if (!wasGone)
+        {
+            return false;
+        }
+
+        IsOver = outcome is ChangeOutcome.Ok;
+        IsClosed = outcome is not ChangeOutcome.Fail;
+        return IsOver;
+    }
+
+    // Returns true if an operation is pending on any live node. The shutdown may depend on it, so that time does not
+    // count toward the timeout.
+    private static bool IsSomethingUnderWay(Cib cib) => cib.Status.Nodes.Any(state =>
+        state.IsProcessUp is true && state.History.Any(history => history.Entries.Any(entry =>
+            entry is { Status: OperationStatus.Pending, Interval.Ticks: 0 })));
+}

@@ -1,0 +1,116 @@
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
+using Ha.Policy;
+
+namespace Ha.Actors.Execution;
+
+/// <summary>Decides what a node does on its own when it has no active epoch or must stop everything. Pure
+/// functions.</summary>
+/// <remarks>
+/// <para>The node only stops and demotes. It has no committed intent, and the other partition may be starting the same
+/// resources.</para>
+/// <para>The stops come from the normal scheduler, run on a private CIB without quorum. Ordering constraints and
+/// no-quorum-policy therefore apply, and a file system is not unmounted before the database that uses it has
+/// stopped.</para>
+/// <para>The private CIB includes results that are not committed yet. Otherwise a resource that has just started would
+/// keep running while the node reported itself as empty.</para>
+/// <para>Pending entries and clone notifications are removed, and a no-quorum-policy that fences the node is treated as
+/// stop. Each of them would wait for a cluster that cannot be reached.</para>
+/// <para>If fencing is disabled and a host is unreachable, the node stops much sooner, because the other side starts
+/// the resources without waiting.</para>
+/// </remarks>
+public static class LocalStopRules
+{
+    /// <summary>Returns a private CIB in which this node has no quorum and all other nodes are cleanly down.</summary>
+    /// <param name="cib">The committed state.</param>
+    /// <param name="self">The name of this node.</param>
+    /// <param name="stopAll">True to stop all resources regardless of no-quorum-policy.</param>
+    /// <param name="results">The local results that are not committed yet, in any order. They are applied too, so that
+    /// a recent start is not missed.</param>
+    public static Cib AloneWithoutQuorum(
+        Cib cib, string self, bool stopAll, IEnumerable<CibChange.RecordResult> results) => results
+            .OrderBy(result => result.Entry.LastRun)
+            .ThenBy(result => ResultRules.IntendedAt(cib, self, result.ResourceId, result.Entry.TransitionKey))
+            .Aggregate(
+                AloneWithoutQuorum(cib, self, stopAll), static (alone, result) => CibChanges.Apply(alone, result).Cib);
+
+    private static Cib AloneWithoutQuorum(Cib cib, string self, bool stopAll)
+    {
+        var nodes = cib.Status.Nodes
+            .Select(node => node.Name == self
+                ? node with { IsMember = true, IsProcessUp = true, Join = "member", Expected = "member", History = WithoutPending(node.History) }
+                : new NodeState { Name = node.Name, Id = node.Id, IsMember = false, IsProcessUp = false, Join = "down", Expected = "down" })
+            .ToValueList();
+        var alone = cib with { Status = cib.Status with { Nodes = nodes, HasQuorum = false, Moves = [] } };
+        if (alone.Configuration.Property("no-quorum-policy") is { } policy
+            && policy is not ("stop" or "freeze" or "ignore" or "demote"))
+        {
+            // Fencing would need a request to other nodes, which are unreachable. Stopping needs no other node.
+            alone = CibChanges.Apply(alone, new CibChange.SetProperty("no-quorum-policy", "stop", "")).Cib;
+        }
+
+        // Disable clone notifications: other instances cannot receive them, and a stop must not wait for them.
+        foreach (var clone in alone.Configuration.Resources.OfType<Clone>())
+        {
+            alone = CibChanges.Apply(alone, new CibChange.SetMeta(clone.Id, "notify", "false", "")).Cib;
+        }
+
+        return stopAll
+            ? CibChanges.Apply(alone, new CibChange.SetProperty("stop-all-resources", "true", "")).Cib
+            : alone;
+    }
+
+    /// <summary>Returns intents for the stop and demote operations that are ready on this node, and never for any other
+    /// operation.</summary>
+    public static ValueList<OperationIntent> Stops(Cib alone, string self, long serial, long now) =>
+        PolicyEngine.Plan(alone, now, withReasons: false).Graph.Ready()
+            .Where(action => action is { Kind: ActionKind.Operation, Task: OperationName.Stop or OperationName.Demote }
+                && action.Node == self && !RunsWithoutQuorum(alone, action.Agent, action.Parameters))
+            .Select(action => new OperationIntent
+            {
+                Node = self,
+                ResourceId = action.ResourceId,
+                Agent = action.Agent!,
+                Entry = new HistoryEntry
+                {
+                    Id = action.Key,
+                    Operation = action.Task,
+                    OperationKey = action.Key,
+                    TransitionKey = $"{action.Id}:{serial}:0:local",
+                    Digest = action.Digest,
+                },
+                Timeout = action.Timeout,
+                Parameters = action.Parameters,
+                Meta = action.Meta,
+            })
+            .ToValueList();
+
+    /// <summary>Returns true for a resource that keeps running without quorum because running it twice loses no data: a
+    /// virtual router of class free, unless it is configured otherwise. It is still stopped when all resources must
+    /// stop.</summary>
+    private static bool RunsWithoutQuorum(Cib alone, AgentName? agent, ValueMap<string> parameters) =>
+        agent is { Class: "ha", Type: "virtual-router" }
+        && (parameters.GetValueOrDefault("class") ?? "free") is "free" or ""
+        && (parameters.GetValueOrDefault("without_quorum") ?? "keep") is "keep" or ""
+        && !BooleanText.IsTrue(alone.Configuration.Property("stop-all-resources"));
+
+    /// <summary>Returns true if other nodes may start this node's resources without fencing it: fencing is disabled and
+    /// a host is unreachable. If all hosts are reachable, only a daemon is missing, as during an upgrade, and there is
+    /// no second partition.</summary>
+    /// <param name="cib">The committed state.</param>
+    /// <param name="seen">The names of the hosts that the engine can reach.</param>
+    public static bool MayOthersTakeOver(Cib cib, ValueList<string> seen) =>
+        !cib.Configuration.IsFencingEnabled && cib.Configuration.Nodes.Any(node => !seen.Contains(node.Name));
+
+    /// <summary>Returns true unless no-quorum-policy is ignore or freeze.</summary>
+    public static bool MustStop(Cib cib) =>
+        cib.Configuration.Property("no-quorum-policy") is not ("ignore" or "freeze");
+
+    private static ValueList<ResourceHistory> WithoutPending(ValueList<ResourceHistory> history) =>
+        history
+            .Select(item => item with
+            {
+                Entries = item.Entries.Where(entry => entry.Status != OperationStatus.Pending).ToValueList(),
+            })
+            .ToValueList();
+}

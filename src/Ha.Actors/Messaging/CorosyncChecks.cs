@@ -1,0 +1,49 @@
+using Ha.InformationBase.Model;
+
+namespace Ha.Actors.Messaging;
+
+/// <summary>Checks corosync's configuration before this node joins. Each error message includes the fix.</summary>
+public static class CorosyncChecks
+{
+    /// <summary>Checks that corosync's node list has this node under its own name. Peers take the name from that list,
+    /// and a node does not stay in an epoch that lists it under another name.</summary>
+    /// <param name="self">The name of this node.</param>
+    /// <param name="id">This node's corosync ID.</param>
+    /// <param name="nodes">Corosync's node list.</param>
+    /// <returns>An error message; empty if the node may join.</returns>
+    public static string Refusal(string self, uint id, ValueList<LinkNode> nodes)
+    {
+        if (nodes.FirstOrDefault(node => node.NodeId == id) is not { } own)
+        {
+            return $"corosync.conf has no node with nodeid {id}, which this host has: write it into the nodelist on all hosts";
+        }
+
+        if (own.Name == self || (own.Name.Length == 0 && self == $"node{id}"))
+        {
+            return "";
+        }
+
+        var reload = "on all hosts, and run corosync-cfgtool -R";
+        return own.Name.Length == 0
+            ? $"corosync.conf has no name for this host: write name: {self} into its node {{ }} of the nodelist, {reload}"
+            : $"corosync.conf calls this host '{own.Name}', and its own name is '{self}': write name = {own.Name} into "
+                + $"/etc/ha/node.conf and restart ha, or name: {self} into the nodelist, {reload}";
+    }
+
+    /// <summary>Checks that corosync has a quorum provider. Without one, it counts no votes and never reports quorum.
+    /// Source: quorum_model_initialize(3), quorum_type.</summary>
+    /// <param name="type">The quorum type: 0 for no provider, 1 if one is set.</param>
+    /// <returns>An error message; empty if the node may join.</returns>
+    public static string RefusalOfQuorum(uint type) => type != Corosync.NoQuorumProvider ? ""
+        : "corosync counts no votes: write provider: corosync_votequorum into the quorum section of corosync.conf on all hosts, "
+            + "and restart corosync";
+
+    /// <summary>Returns true if ring traffic is encrypted. Source: corosync.conf(5). <c>secauth: on</c> implies aes256
+    /// and sha256 if crypto_cipher and crypto_hash are not set.</summary>
+    public static bool IsEncrypted(string? cipher, string? hash, string? secauth)
+    {
+        var whenUnset = secauth == "on" ? "on" : "none";
+        return (string.IsNullOrEmpty(cipher) ? whenUnset : cipher) != "none"
+            && (string.IsNullOrEmpty(hash) ? whenUnset : hash) != "none";
+    }
+}

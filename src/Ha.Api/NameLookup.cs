@@ -1,0 +1,55 @@
+using Ha.Hocon;
+using Ha.InformationBase.Model;
+
+namespace Ha.Api;
+
+/// <summary>Looks up resource and node names in a CIB, and builds "did you mean" errors for unknown names.</summary>
+internal static class NameLookup
+{
+    private const int MaxListed = 12;
+
+    /// <summary>Returns all resources, including nested ones.</summary>
+    public static IEnumerable<Resource> AllResources(Configuration configuration) =>
+        configuration.Resources.SelectMany(ResourceTree.Of);
+
+    /// <summary>Returns an error if no resource has this ID; otherwise null.</summary>
+    public static string? UnknownResource(Cib cib, string name)
+    {
+        var ids = AllResources(cib.Configuration).Select(resource => resource.Id).ToList();
+        return ids.Contains(InstanceId.ResourceOf(name), StringComparer.Ordinal) ? null : Missing("resource", name, ids);
+    }
+
+    /// <summary>Returns the error for a name that matches neither a resource nor a node.</summary>
+    public static string UnknownResourceOrNode(Cib cib, string name) => Missing(
+        "resource or node", name,
+        [
+            .. AllResources(cib.Configuration).Select(resource => resource.Id),
+            .. cib.Configuration.Nodes.Select(node => node.Name),
+        ]);
+
+    /// <summary>Returns an error if no node has this name; otherwise null.</summary>
+    public static string? UnknownNode(Cib cib, string name)
+    {
+        var names = cib.Configuration.Nodes.Select(node => node.Name).ToList();
+        return names.Contains(name, StringComparer.Ordinal) ? null : Missing("node", name, names);
+    }
+
+    /// <summary>Returns the error for an unknown name, with the closest match or a list of the known names.</summary>
+    public static string Missing(string kind, string name, IReadOnlyList<string> known)
+    {
+        var nearest = name.Length > UserText.MaxNameLength ? null : Nearest(name, known);
+        var hint = nearest is not null ? $"; did you mean {nearest}?"
+            : known.Count == 0 ? $"; no {kind} is configured"
+            : $"; there are: {string.Join(", ", known.Take(MaxListed))}{(known.Count > MaxListed ? ", ..." : "")}";
+        return $"no {kind} '{UserText.Printable(name)}'{hint}";
+    }
+
+    // Names are short, so an edit distance of 1 is accepted even for a two-letter name.
+    private static string? Nearest(string name, IEnumerable<string> known) => known
+        .Select(candidate => (Name: candidate, Distance: Suggestion.Distance(name, candidate)))
+        .Where(candidate => candidate.Distance <= Math.Max(1, Math.Min(2, candidate.Name.Length / 3)))
+        .OrderBy(candidate => candidate.Distance)
+        .ThenBy(candidate => candidate.Name, StringComparer.Ordinal)
+        .Select(candidate => candidate.Name)
+        .FirstOrDefault();
+}

@@ -1,0 +1,68 @@
+using Ha.Api.Replies;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents.BuiltIn;
+
+namespace Ha.Api.Views;
+
+/// <summary>An agent's note on a running but degraded resource, such as why a standby is not replicating or why commits
+/// are blocked.</summary>
+/// <param name="ResourceId">The resource ID, without an instance number.</param>
+/// <param name="Node">The node on which the agent reported it.</param>
+/// <param name="Text">The agent's description of the problem and its remedy.</param>
+internal sealed record AgentNotes(string ResourceId, string Node, string Text)
+{
+    /// <summary>Returns the notes from all members, sorted by resource and node.</summary>
+    public static IReadOnlyList<AgentNotes> Of(Cib cib)
+    {
+        var types = BuiltInTypesInUse(cib);
+        return
+        [
+            .. cib.Status.Nodes.Where(state => state.IsMember == true).SelectMany(state => Of(state, types))
+                .DistinctBy(words => (words.ResourceId, words.Node, words.Text))
+                .OrderBy(words => words.ResourceId, StringComparer.Ordinal)
+                .ThenBy(words => words.Node, StringComparer.Ordinal),
+        ];
+    }
+
+    /// <summary>Appends a resource's notes to a <c>ha why</c> reply as additional causes.</summary>
+    public static WhyReply With(WhyReply reply, Cib cib, string id, string? on)
+    {
+        var words = Of(cib).Where(one => one.ResourceId == InstanceId.ResourceOf(id) && (on is null || one.Node == on))
+            .ToList();
+        return words.Count == 0 ? reply : reply with
+        {
+            Answer = $"{reply.Answer} Its agent says: {string.Join("; ", words.Select(one => $"on {one.Node}: {one.Text}"))}.",
+            Causes = [.. reply.Causes, .. words.Select(one => new CauseReply("degraded", one.Node, one.Text, ""))],
+        };
+    }
+
+    // The operation history adds the agents of resources that were removed from the configuration but may still run.
+    private static List<string> BuiltInTypesInUse(Cib cib) =>
+    [
+        .. cib.Configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>().Select(one => one.Agent)
+            .Concat(cib.Configuration.Templates.Select(template => template.Agent))
+            .Concat(cib.Status.Nodes.SelectMany(state => state.History).Select(history => history.Agent))
+            .Where(agent => agent is { Class: "ha" }).Select(agent => agent!.Type).Distinct(),
+    ];
+
+    private static IEnumerable<AgentNotes> Of(NodeState state, List<string> types)
+    {
+        foreach (var history in state.History)
+        {
+            var last = history.Entries.Where(entry => entry.Status == OperationStatus.Done)
+                .OrderBy(entry => entry.CallId).LastOrDefault();
+            if (last is { ExitCode: OcfExit.Degraded or OcfExit.DegradedPromoted, ExitReason.Length: > 0 })
+            {
+                yield return new AgentNotes(InstanceId.ResourceOf(history.ResourceId), state.Name, last.ExitReason);
+            }
+        }
+
+        foreach (var pair in state.Attributes.SelectMany(set => set.Values))
+        {
+            if (pair.Value is { Length: > 0 } text && AgentAttributes.ResourceOfNote(pair.Name, types) is { } resource)
+            {
+                yield return new AgentNotes(resource, state.Name, text);
+            }
+        }
+    }
+}

@@ -1,0 +1,106 @@
+using System.Globalization;
+using Ha.Hocon;
+using Ha.InformationBase.Model;
+
+namespace Ha.InformationBase.ConfigFile;
+
+/// <summary>Parses an agent's parameters one at a time and collects the validation errors.</summary>
+internal sealed class ParameterParser(ValueMap<string> parameters)
+{
+    /// <summary>The errors found so far, at most one for each parameter.</summary>
+    public List<ParameterError> Errors { get; } = [];
+
+    /// <summary>Records an error if the parameter is missing or empty.</summary>
+    public void Require(string name, string fix)
+    {
+        if (Text(name).Length == 0)
+        {
+            Errors.Add(new ParameterError(name, $"{name} is missing", fix));
+        }
+    }
+
+    /// <summary>Returns the trimmed value; empty if the parameter is not set.</summary>
+    public string Text(string name) => parameters.GetValueOrDefault(name)?.Trim() ?? "";
+
+    /// <summary>Returns the items of a comma-separated value.</summary>
+    public ValueList<string> Items(string name) => Text(name)
+        .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).ToValueList();
+
+    /// <summary>Returns an integer in the inclusive range, or <paramref name="otherwise"/> if the parameter is unset or
+    /// invalid.</summary>
+    public int Number(string name, int least, int most, int otherwise)
+    {
+        var text = Text(name);
+        if (text.Length == 0)
+        {
+            return otherwise;
+        }
+
+        if (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= least
+            && number <= most)
+        {
+            return number;
+        }
+
+        AddError(name, "", $"write a number from {least} to {most}");
+        return otherwise;
+    }
+
+    /// <summary>Returns a boolean, or <paramref name="otherwise"/> if the parameter is unset or invalid.</summary>
+    public bool Flag(string name, bool otherwise)
+    {
+        var text = Text(name);
+        if (text.Length > 0 && HoconUnits.Boolean(text) is null)
+        {
+            AddError(name, "", "write true or false");
+        }
+
+        return HoconUnits.Boolean(text) ?? otherwise;
+    }
+
+    /// <summary>Returns one of the given keywords, or <paramref name="otherwise"/> if the parameter is unset or
+    /// invalid.</summary>
+    public string Word(string name, string otherwise, params string[] words)
+    {
+        var text = Text(name);
+        if (text.Length == 0 || words.Contains(text, StringComparer.Ordinal))
+        {
+            return text.Length == 0 ? otherwise : text;
+        }
+
+        AddError(name, "", $"write {string.Join(", ", words[..^1])} or {words[^1]}");
+        return otherwise;
+    }
+
+    /// <summary>Returns a duration in the inclusive range, or <paramref name="otherwise"/> if the parameter is unset or
+    /// invalid. A number without a unit means seconds.</summary>
+    public TimeSpan Duration(string name, TimeSpan otherwise, TimeSpan least, TimeSpan most)
+    {
+        var text = Text(name);
+        if (text.Length == 0)
+        {
+            return otherwise;
+        }
+
+        if (HoconUnits.TryDuration(text, "s", out var length).Length == 0 && length >= least && length <= most)
+        {
+            return length;
+        }
+
+        AddError(name, "", $"write a length from {HoconUnits.Show(least)} to {HoconUnits.Show(most)}");
+        return otherwise;
+    }
+
+    /// <summary>Records an error, unless the parameter already has one.</summary>
+    /// <param name="name">The parameter.</param>
+    /// <param name="text">The explanation; empty if showing the value is enough.</param>
+    /// <param name="fix">The suggested fix.</param>
+    public void AddError(string name, string text, string fix)
+    {
+        if (!Errors.Exists(mistake => mistake.Name == name))
+        {
+            var says = SecretChecks.IsSecret(name) || Text(name).Length == 0 ? name : $"{name} is '{Text(name)}'";
+            Errors.Add(new ParameterError(name, text.Length == 0 ? says : $"{says}: {text}", fix));
+        }
+    }
+}

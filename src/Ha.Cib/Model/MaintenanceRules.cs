@@ -1,0 +1,56 @@
+namespace Ha.InformationBase.Model;
+
+/// <summary>Checks whether a resource is in maintenance mode or unmanaged, without evaluating rules. It is used for
+/// actions that were planned earlier and have not started; the scheduler does its own complete evaluation.</summary>
+public static class MaintenanceRules
+{
+    /// <summary>Returns true if the cluster, the node or the resource is in maintenance mode, or the resource is
+    /// unmanaged.</summary>
+    /// <param name="cib">The committed state.</param>
+    /// <param name="resourceId">A primitive or one of its instances.</param>
+    /// <param name="node">The node on which the action would run.</param>
+    public static bool IsUnmanaged(Cib cib, string resourceId, string node)
+    {
+        if (BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"))
+            || cib.Configuration.Nodes.Any(known => known.Name == node && BooleanText.IsTrue(FirstValue(known.Attributes, "maintenance"))))
+        {
+            return true;
+        }
+
+        var meta = MetaOf(cib.Configuration, resourceId);
+        var managed = meta.Select(sets => FirstValue(sets, "is-managed")).FirstOrDefault(value => value is not null);
+        var maintenance = meta.Select(sets => FirstValue(sets, "maintenance")).FirstOrDefault(value => value is not null);
+        return BooleanText.IsTrue(maintenance) || BooleanText.IsFalse(managed);
+    }
+
+    /// <summary>Returns a primitive's meta attribute sets in order of precedence: its own, its template's, those of its
+    /// group or clone, and the defaults.</summary>
+    internal static List<ValueList<AttributeSet>> MetaOf(Configuration configuration, string resourceId)
+    {
+        var id = InstanceId.ResourceOf(resourceId);
+        return configuration.Resources.Select(resource => PathTo(resource, id))
+            .FirstOrDefault(path => path.Count > 0)?
+            .SelectMany(resource => resource is Primitive { TemplateId: { } template }
+                ? [resource.Meta, configuration.Templates.FirstOrDefault(one => one.Id == template)?.Meta ?? []]
+                : (ValueList<AttributeSet>[])[resource.Meta])
+            .Append(configuration.ResourceDefaults).ToList() ?? [];
+    }
+
+    // Returns the primitive followed by the resources that contain it, innermost first, or an empty list if it is not
+    // found.
+    private static List<Resource> PathTo(Resource resource, string id)
+    {
+        var inside = resource switch
+        {
+            Group group => group.Members.Select(member => PathTo(member, id)).FirstOrDefault(path => path.Count > 0),
+            Clone clone => PathTo(clone.Child, id),
+            _ => resource.Id == id ? [resource] : null,
+        };
+        return inside is null or { Count: 0 } ? [] : resource.Id == id ? inside : [.. inside, resource];
+    }
+
+    /// <summary>Returns the first value of an attribute in the sets that have no rule, or null.</summary>
+    internal static string? FirstValue(ValueList<AttributeSet> sets, string name) =>
+        sets.Where(set => set.Rule is null).SelectMany(set => set.Values)
+            .FirstOrDefault(pair => pair.Name == name).Value;
+}

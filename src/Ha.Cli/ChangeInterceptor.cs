@@ -1,0 +1,37 @@
+using System.CommandLine;
+using Ha.Cli.Commands.Changes;
+using Ha.InformationBase.Model;
+
+namespace Ha.Cli;
+
+/// <summary>The context of a modifying command that the daemon runs for POST /v1/act. The command records its change
+/// here instead of sending it, and the daemon then previews or proposes the change.</summary>
+internal sealed class ChangeInterceptor() : InProcessInvocation(mayColor: false)
+{
+    private static readonly string[] s_verbs = ["move", "start", "stop", "cleanup", "pause", "resume"];
+    private static readonly string[] s_nodeVerbs = ["drain", "undrain", "maintenance", "fence", "confirm-off"];
+
+    /// <summary>The intercepted change; null if the command failed before producing one.</summary>
+    public RequestedChange? Wanted { get; private set; }
+
+    /// <summary>True for commands that consist of exactly one change.</summary>
+    public static bool CanIntercept(string[] words) =>
+        words is ["node", var ofNode, ..] ? s_nodeVerbs.Contains(ofNode) : words is [var verb, ..] && s_verbs.Contains(verb);
+
+    /// <summary>Records the command's change and options.</summary>
+    public void Intercept(
+        ParseResult parsed, ChangeFlags flags, IReadOnlyList<string>? named, Func<Cib, string?> check,
+        Func<string, long, CibChange> make) => Wanted = new RequestedChange(
+            check, now => make(parsed.GetValue(flags.Reason) ?? "", now),
+            named?.Concat(parsed.GetValue(flags.Allow) ?? []).ToHashSet(StringComparer.Ordinal),
+            parsed.GetValue(flags.DryRun), parsed.GetValue(flags.Yes));
+}
+
+/// <summary>A change requested by a command line.</summary>
+/// <param name="Check">Returns an error for unknown names, or null.</param>
+/// <param name="Make">Builds the change from the current time.</param>
+/// <param name="Allowed">The resources that may stop or move; null allows all.</param>
+/// <param name="IsDryRun">True if --dry-run was given.</param>
+/// <param name="IsConfirmed">True if --yes was given.</param>
+internal sealed record RequestedChange(
+    Func<Cib, string?> Check, Func<long, CibChange> Make, HashSet<string>? Allowed, bool IsDryRun, bool IsConfirmed);

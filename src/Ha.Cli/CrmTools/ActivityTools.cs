@@ -1,0 +1,143 @@
+using System.Globalization;
+using Ha.Api;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Xml;
+using Ha.Policy.Scheduling.CrmSimulate;
+using static Ha.Cli.CrmTools.OptionValue;
+
+namespace Ha.Cli.CrmTools;
+
+/// <summary>Emulates the Pacemaker tools that report cluster activity: crm_simulate, crmadmin and crm_resource
+/// --list-operations. The functions have no side effects. The output matches what the azure-events-az agent
+/// parses.</summary>
+internal static class ActivityTools
+{
+    private const string ScoresTitle = "Assignment Scores:";
+    private const string SummaryTitle = "Transition Summary:";
+
+    /// <summary>The options of crm_simulate.</summary>
+    public static readonly IReadOnlyList<ToolOption> SimulateOptions =
+    [
+        new("live-check", 'L', None), new("show-scores", 's', None), new("quiet", 'Q', None),
+        new("verbose", 'V', None),
+        new("run", 'R', None), new("simulate", 'S', None), new("ticket-grant", 'g', Required),
+        new("ticket-revoke", 'r', Required), new("save-output", 'O', Required),
+    ];
+
+    /// <summary>The options of crmadmin.</summary>
+    public static readonly IReadOnlyList<ToolOption> AdminOptions =
+    [
+        new("dc_lookup", 'D', None), new("status", 'S', Required), new("nodes", 'N', None), new("version", '$', None),
+        new("quiet", 'q', None), new("timeout", 't', Required), new("verbose", 'V', None), new("bash-export", 'B', None),
+    ];
+
+    /// <summary>Implements crm_simulate -L: shows the pending transition of the live cluster, optionally with tickets
+    /// granted or revoked. The --save-output option is accepted but writes no file, because booth passes it and reads
+    /// only stdout.</summary>
+    public static ToolStep Simulate(ToolOptions options, ToolContext context)
+    {
+        if (!options.Has("live-check"))
+        {
+            return new ToolStep.Fail(ExitCode.Unknown, "only the running cluster is looked at here (-L); for files there is ha simulate");
+        }
+
+        var result = PolicySimulation.Run(context.Cib, new SimulationRequest
+        {
+            Now = context.Now,
+            IsLive = true,
+            WithExecution = options.Has("simulate"),
+            Events =
+            [
+                .. options.All.Where(one => one.Name is "ticket-grant" or "ticket-revoke").Select(one =>
+                    new SimulationEvent.TicketChange(one.Value, one.Name["ticket-".Length..])),
+            ],
+            WithScores = options.Has("show-scores"),
+        });
+        if (result.Error.Length > 0)
+        {
+            return new ToolStep.Fail(ExitCode.Failed, result.Error);
+        }
+
+        var scores = result.Scores.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        var at = result.Summary.IndexOf(SummaryTitle, StringComparison.Ordinal);
+        return new ToolStep.Print((scores.Length == 0 || at < 0
+            ? result.Summary
+            : $"{result.Summary[..at]}{ScoresTitle}\n{string.Concat(scores.Select(line => $"  * {line}\n"))}\n{result.Summary[at..]}")
+            .TrimEnd());
+    }
+
+    /// <summary>Implements crmadmin: reports the coordinator (DC), the node list, or whether a node's daemon is
+    /// up.</summary>
+    public static ToolStep Admin(ToolOptions options, ToolContext context)
+    {
+        if (options.Has("version"))
+        {
+            return new ToolStep.Print($"Pacemaker {EmulatedPacemaker.Version}");
+        }
+
+        if (options.Has("nodes"))
+        {
+            return new ToolStep.Print(string.Join('\n', context.Cib.Configuration.Nodes.Select(node => options.Has("bash-export")
+                ? $"export {node.Name}={node.Id}" : $"member node: {node.Name} ({node.Id})")));
+        }
+
+        if (options["status"] is { } asked)
+        {
+            // DRBD's handler treats the node as reachable if the line ends in "ok".
+            return ClusterTools.IsMember(context.Cib, asked)
+                ? new ToolStep.Print(
+                    $"Controller on {asked} in state {(context.Cib.FindCoordinator()?.Name == asked ? "S_IDLE" : "S_NOT_DC")}: ok")
+                : new ToolStep.Fail(ExitCode.TimedOut, $"{asked} does not answer: it is no member");
+        }
+
+        if (!options.Has("dc_lookup"))
+        {
+            return new ToolStep.Fail(ExitCode.Unknown, "ask for the coordinator (-D), a node (-S NODE) or the nodes (-N)");
+        }
+
+        return context.Cib.FindCoordinator()?.Name is not { } name
+            ? new ToolStep.Fail(ExitCode.NoCoordinator, "there is no coordinator")
+            : new ToolStep.Print(options.Has("quiet") ? name : $"Designated Controller is: {name}");
+    }
+
+    /// <summary>Implements crm_resource --list-operations. Each line ends with the operation's status, and agents wait
+    /// until no line ends in "pending".</summary>
+    /// <param name="context">The cluster state.</param>
+    /// <param name="resource">The resource to list; null for all.</param>
+    /// <param name="node">The node to list; null for all.</param>
+    /// <param name="isAll">True to include resources that are stopped on the node.</param>
+    public static ToolStep Operations(ToolContext context, string? resource, string? node, bool isAll) =>
+        new ToolStep.Print(string.Join('\n', context.Cib.Status.Nodes
+            .Where(state => node is null || state.Name == node)
+            .SelectMany(state => state.History
+                .Where(history => resource is null || InstanceId.ResourceOf(history.ResourceId) == resource)
+                .SelectMany(history => Lines(state.Name, history, isAll)))));
+
+    private static IEnumerable<string> Lines(string node, ResourceHistory history, bool isAll)
+    {
+        var role = ClusterTools.RoleOf(history);
+        return history.Entries
+            .Where(entry => isAll || role != "Stopped" || entry.Status == OperationStatus.Pending)
+            .OrderBy(entry => entry.CallId)
+            .Select(entry => $"{history.ResourceId}\t({history.Agent}):\t {role}: {Shown(node, history, entry)}");
+    }
+
+    private static string Shown(string node, ResourceHistory history, HistoryEntry entry)
+    {
+        var key = $"{history.ResourceId}_{entry.Operation}_{(long)entry.Interval.TotalMilliseconds}";
+        var changed = DateTimeOffset.FromUnixTimeSeconds(entry.LastChange)
+            .ToString("yyyy-MM-dd HH:mm:ssZ", CultureInfo.InvariantCulture);
+        return $"{key} (node={node}, call={entry.CallId}, rc={entry.ExitCode}, last-rc-change={changed}, "
+            + $"exec={entry.ExecTimeMs}ms): {WordOf(entry.Status)}";
+    }
+
+    private static string WordOf(OperationStatus status) => status switch
+    {
+        OperationStatus.Pending => "pending",
+        OperationStatus.Done => "complete",
+        OperationStatus.Timeout => "Timed Out",
+        OperationStatus.Cancelled => "Cancelled",
+        OperationStatus.NotSupported => "unsupported",
+        _ => "Error",
+    };
+}

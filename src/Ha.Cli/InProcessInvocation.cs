@@ -1,0 +1,34 @@
+using System.CommandLine;
+
+namespace Ha.Cli;
+
+/// <summary>The context of a command line that the daemon runs on behalf of a client. Terminal properties come from the
+/// client, not from the daemon's process.</summary>
+/// <param name="mayColor">True if the client's terminal supports color.</param>
+internal class InProcessInvocation(bool mayColor) : InvocationConfiguration
+{
+    // The commands and options that only query the daemon and return promptly. All others read files, wait or make
+    // changes.
+    private static readonly Dictionary<string, string[]> s_allowedCommands = new(StringComparer.Ordinal)
+    {
+        ["status"] = ["--check", "--exit-code"],
+        ["why"] = ["--on", "--promoted"],
+        ["history"] = [],
+        ["events"] = ["--since", "--node", "--resource", "--kind", "--transition", "--cause"],
+    };
+
+    private static readonly string[] s_globalOptions = ["--json", "--quiet", "-q", "--no-color"];
+
+    /// <summary>True if the client's terminal supports color.</summary>
+    public bool MayColor => mayColor;
+
+    /// <summary>True if the daemon may run this command line in its own process for any viewer.</summary>
+    public static bool CanRunInProcess(string[] words) => words switch
+    {
+        [['[', ..] suggest, _] => suggest.StartsWith("[suggest:", StringComparison.Ordinal)
+            && suggest.AsSpan()["[suggest:".Length..^1].IndexOfAnyExceptInRange('0', '9') < 0 && suggest[^1] == ']',
+        [var name, .. var others] when s_allowedCommands.TryGetValue(name, out var known) => others.All(word =>
+            !word.StartsWith('-') || known.Contains(word.Split('=')[0]) || s_globalOptions.Contains(word)),
+        _ => false,
+    };
+}

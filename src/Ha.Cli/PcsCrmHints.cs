@@ -1,0 +1,43 @@
+namespace Ha.Cli;
+
+/// <summary>Maps verbs from pcs and crmsh to the equivalent <c>ha</c> commands, for hints in usage errors.</summary>
+internal static class PcsCrmHints
+{
+    private static readonly (string Old, string New)[] s_verbs =
+    [
+        ("standby", "ha node drain NODE"),
+        ("unstandby", "ha node undrain NODE"),
+        ("online", "ha node undrain NODE"),
+        ("crm_mon", "ha status"),
+        ("resource", "ha move|start|stop|cleanup RESOURCE"),
+        ("migrate", "ha move RESOURCE --to NODE"),
+        ("ban", "ha move RESOURCE"),
+        ("failcount", "ha why RESOURCE"),
+        ("clear", "ha cleanup RESOURCE"),
+        ("refresh", "ha cleanup RESOURCE"),
+        ("fence", "ha node fence NODE"),
+        ("confirm", "ha node confirm-off NODE"),
+        ("enable", "ha start RESOURCE"),
+        ("disable", "ha stop RESOURCE"),
+        ("load", "ha apply FILE"),
+        ("push", "ha apply FILE"),
+        ("verify", "ha check FILE"),
+        ("explain", "ha why RESOURCE"),
+    ];
+
+    /// <summary>Returns an error message suffix that names the equivalent command, or an empty string if the verb is
+    /// unknown.</summary>
+    public static string Hint(IEnumerable<string> args)
+    {
+        var first = args.FirstOrDefault(arg => !arg.StartsWith('-'));
+        foreach (var (old, instead) in s_verbs)
+        {
+            if (string.Equals(old, first, StringComparison.OrdinalIgnoreCase))
+            {
+                return $"; here that is: {instead}";
+            }
+        }
+
+        return "";
+    }
+}

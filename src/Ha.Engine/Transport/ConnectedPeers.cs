@@ -1,0 +1,72 @@
+using Ha.Actors.Messaging;
+
+namespace Ha.Engine.Transport;
+
+/// <summary>Counts the inbound and outbound connections of each peer daemon, and drops duplicate messages. If a peer's
+/// host closes the last connection, the daemon has exited; a running daemon closes only one at a time and
+/// reconnects.</summary>
+internal sealed class ConnectedPeers(IMeshEvents events)
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<LinkMember, Entry> _entries = [];
+
+    /// <summary>Registers a new connection with a daemon.</summary>
+    public void Open(LinkMember program)
+    {
+        lock (_gate)
+        {
+            if (!_entries.TryGetValue(program, out var entry))
+            {
+                _entries.Add(program, entry = new Entry());
+            }
+
+            entry.Connections++;
+        }
+    }
+
+    /// <summary>Unregisters a connection.</summary>
+    /// <param name="program">The daemon at the other end.</param>
+    /// <param name="isClosedByPeer">True if the peer's host closed or reset the connection, and false after a timeout
+    /// or local close.</param>
+    public void Close(LinkMember program, bool isClosedByPeer)
+    {
+        bool isLast;
+        lock (_gate)
+        {
+            isLast = --_entries[program].Connections == 0;
+            if (isLast)
+            {
+                _entries.Remove(program);
+            }
+        }
+
+        if (isClosedByPeer)
+        {
+            events.OnHostAnswered(program.NodeId, isLast);
+            if (isLast)
+            {
+                events.OnPeerExited(program);
+            }
+        }
+    }
+
+    /// <summary>Passes a message on unless it is a duplicate. The same message can arrive on each network.</summary>
+    public void Receive(LinkMember program, long number, ReadOnlyMemory<byte> message)
+    {
+        lock (_gate)
+        {
+            if (_entries.TryGetValue(program, out var entry) && number > entry.LastNumber)
+            {
+                entry.LastNumber = number;
+                events.OnMessage(program, message);
+            }
+        }
+    }
+
+    private sealed class Entry
+    {
+        public int Connections { get; set; }
+
+        public long LastNumber { get; set; }
+    }
+}

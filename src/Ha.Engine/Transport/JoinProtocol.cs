@@ -1,0 +1,130 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using Ha.Actors.Replication;
+using Ha.Engine.Views;
+
+namespace Ha.Engine.Transport;
+
+/// <summary>The protocol by which a new host gets the node list and the cluster key over the engine's port. The host
+/// authenticates with its join token, and the cluster node with the cluster key.</summary>
+public static class JoinProtocol
+{
+    private const byte Ack = 6;
+    private const int MaxAttempts = 5;
+
+    /// <summary>Requests the join data, trying the token's addresses in order. A slow failure is retried, because a
+    /// busy host may time out the first handshakes; a quick refusal is not.</summary>
+    /// <param name="token">The join token.</param>
+    /// <param name="keep">Saves the received data and returns an error message, or an empty string on success.</param>
+    /// <param name="cancel">Cancels the request.</param>
+    /// <returns>An error message that includes the fix; empty on success.</returns>
+    public static async Task<string> Join(JoinToken token, Func<JoinData, string> keep, CancellationToken cancel)
+    {
+        for (var tries = 1; ; tries++)
+        {
+            var began = TimeProvider.System.GetTimestamp();
+            var why = await TryEndpoints(token, keep, cancel);
+            var wasQuick = TimeProvider.System.GetElapsedTime(began) < Handshake.Timeout * 0.9;
+            if (why.Length == 0 || tries == MaxAttempts || wasQuick)
+            {
+                return why;
+            }
+        }
+    }
+
+    private static async Task<string> TryEndpoints(
+        JoinToken token, Func<JoinData, string> keep, CancellationToken cancel)
+    {
+        var why = "";
+        foreach (var door in token.Endpoints)
+        {
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+            limit.CancelAfter(Handshake.Timeout * 2);
+            try
+            {
+                return await JoinThrough(token, door, keep, limit.Token);
+            }
+            catch (Exception e) when (e is SocketException or OperationCanceledException)
+            {
+                why = $"nobody answers at {door}: is ha running there, and does a firewall let TCP port {door.Port} through?";
+            }
+            catch (AuthenticationException)
+            {
+                return $"{door} belongs to another cluster than the token";
+            }
+            catch (Exception e) when (e is IOException or InvalidDataException)
+            {
+                return $"{door} does not take the token: it is good once and for an hour; there, run ha node add {token.Node} for a new one";
+            }
+        }
+
+        return why;
+    }
+
+    /// <summary>Sends the join data to a joining host.</summary>
+    /// <returns>True if the host confirmed that it has saved the data.</returns>
+    internal static async Task<bool> Answer(SslStream stream, JoinData gift, CancellationToken cancel)
+    {
+        var writer = new WireWriter().Text(gift.Key).Bytes(EngineCodec.Encode(new EngineMessage.Nodes(gift.Nodes)));
+        await stream.WriteAsync(Frames.Of(1, writer.Written), cancel);
+        var answer = new byte[1];
+        await stream.ReadExactlyAsync(answer, cancel);
+        return answer[0] == Ack;
+    }
+
+    private static async Task<string> JoinThrough(
+        JoinToken token, IPEndPoint door, Func<JoinData, string> keep, CancellationToken cancel)
+    {
+        using var key = ClusterKey.Of(token.Secret) ?? throw new InvalidDataException("no secret");
+        using var socket = new Socket(door.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(door, cancel);
+        await using var stream = new SslStream(new NetworkStream(socket));
+        await Handshake.Secure(
+            stream, key.Context,
+            shown => CryptographicOperations.FixedTimeEquals(JoinToken.FingerprintOf(shown), token.Fingerprint),
+            cancel);
+        JoinData? gift = null;
+        using var read = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        try
+        {
+            await Frames.Read(
+                stream,
+                (_, message) =>
+                {
+                    gift = Read(message.Span);
+                    read.Cancel();
+                },
+                read.Token);
+        }
+        catch (OperationCanceledException) when (gift is not null)
+        {
+            // The read was canceled on purpose after the only expected message.
+        }
+
+        if (gift is null)
+        {
+            throw new InvalidDataException("no gift");
+        }
+
+        var error = keep(gift);
+        if (error.Length == 0)
+        {
+            await stream.WriteAsync(new[] { Ack }, cancel);
+        }
+
+        return error;
+    }
+
+    private static JoinData? Read(ReadOnlySpan<byte> bytes)
+    {
+        var reader = new WireReader(bytes);
+        var key = reader.Text();
+        var nodes = reader.Bytes();
+        reader.End();
+        return reader.Error.Length == 0 && EngineCodec.TryDecode(nodes.Span, out var message, out _)
+            && message is EngineMessage.Nodes { List: var list } ? new JoinData(list, key) : null;
+    }
+}

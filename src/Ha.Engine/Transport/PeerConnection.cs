@@ -1,0 +1,294 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Threading.Channels;
+using Ha.Actors.Messaging;
+
+namespace Ha.Engine.Transport;
+
+/// <summary>The outbound connections to one peer, one per network, which reconnect automatically. Every message is sent
+/// on all of them, so the failure of one network causes no loss or delay.</summary>
+internal sealed class PeerConnection(
+    MeshSettings settings, MeshPeer peer, ConnectedPeers programs, IMeshEvents events, long firstNumber)
+{
+    // The maximum send backlog of a connection. If a peer stops reading, the connection is closed, and the lost
+    // messages lead to a new view.
+    private const int MaxBacklogBytes = 16 * 1024 * 1024;
+    private const int LargestWrite = 64 * 1024;
+
+    private static readonly TimeSpan s_shortestRetry = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_longestRetry = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _gate = new();
+    private readonly List<SendQueue> _open = [];
+    private readonly SemaphoreSlim _wake = new(0, 1);
+    private readonly SortedDictionary<RetainedKind, byte[]> _retained = [];
+    private long _number = firstNumber;
+    private string _lastWarning = "";
+
+    /// <summary>The sequence number of the last message sent.</summary>
+    public long Number
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _number;
+            }
+        }
+    }
+
+    /// <summary>Maintains the connections until it is canceled.</summary>
+    public Task Run(CancellationToken cancel) =>
+        Task.WhenAll(peer.Addresses.Select((address, network) =>
+            Task.Run(() => MaintainConnection(address, network, cancel), CancellationToken.None)));
+
+    /// <summary>Queues a message on all open connections. Without a connection, the message is dropped unless it is
+    /// retained.</summary>
+    /// <param name="message">The encoded message.</param>
+    /// <param name="standing">The kind under which the message is retained and sent again on each new
+    /// connection.</param>
+    /// <returns>False if no connection is open.</returns>
+    public bool Send(byte[] message, RetainedKind standing)
+    {
+        lock (_gate)
+        {
+            if (standing != RetainedKind.None)
+            {
+                _retained[standing] = message;
+            }
+
+            if (_open.Count > 0)
+            {
+                var frame = Frames.Of(++_number, message);
+                _open.ForEach(path => path.Add(frame));
+            }
+
+            return _open.Count > 0;
+        }
+    }
+
+    /// <summary>Ends the reconnect backoff, because the peer has just connected to this node and is
+    /// reachable.</summary>
+    public void Wake()
+    {
+        lock (_gate)
+        {
+            if (_open.Count == 0 && _wake.CurrentCount == 0)
+            {
+                _wake.Release();
+            }
+        }
+    }
+
+    /// <summary>Probes on each network whether the kernel of the peer's host responds to a TCP connect.</summary>
+    public Task ProbeHost(CancellationToken cancel) =>
+        Task.WhenAll(peer.Addresses.Select((address, network) => ProbeHost(address, network, cancel)));
+
+    // Creates a socket bound to this node's address on the network, because peers recognize cluster nodes by their
+    // source address.
+    private Socket NewSocket(IPEndPoint to, int network)
+    {
+        var socket = new Socket(to.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        if (network < settings.Listen.Count && settings.Listen[network].AddressFamily == to.AddressFamily)
+        {
+            try
+            {
+                socket.Bind(new IPEndPoint(settings.Listen[network].Address, 0));
+            }
+            catch (SocketException)
+            {
+                socket.Dispose();
+                throw;
+            }
+        }
+
+        return socket;
+    }
+
+    private async Task ProbeHost(IPEndPoint address, int network, CancellationToken cancel)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(settings.LostAfter / 2);
+        try
+        {
+            using var socket = NewSocket(address, network);
+            await socket.ConnectAsync(address, limit.Token);
+            events.OnHostAnswered(peer.Node, isEmpty: false);
+        }
+        catch (Exception e) when (e is SocketException or OperationCanceledException)
+        {
+            if (Handshake.IsClosedByPeer(e))
+            {
+                events.OnHostAnswered(peer.Node, isEmpty: true);
+            }
+        }
+    }
+
+    /// <summary>Keeps one network's connection open, reconnecting with exponential backoff.</summary>
+    private async Task MaintainConnection(IPEndPoint address, int network, CancellationToken cancel)
+    {
+        var retry = s_shortestRetry;
+        while (!cancel.IsCancellationRequested)
+        {
+            try
+            {
+                if (await RunConnection(address, network, cancel))
+                {
+                    retry = s_shortestRetry;
+                }
+            }
+            catch (Exception e) when (e is SocketException or IOException or AuthenticationException
+                or InvalidDataException or OperationCanceledException or ObjectDisposedException)
+            {
+                Explain(address, e);
+                if (Handshake.IsClosedByPeer(e))
+                {
+                    events.OnHostAnswered(peer.Node, isEmpty: true);
+                }
+            }
+
+            try
+            {
+                await _wake.WaitAsync(retry, cancel);
+            }
+            catch (OperationCanceledException)
+            {
+                return;
+            }
+
+            retry = retry * 2 < s_longestRetry ? retry * 2 : s_longestRetry;
+        }
+    }
+
+    // Opens one connection and sends on it until it ends.
+    private async Task<bool> RunConnection(IPEndPoint address, int network, CancellationToken cancel)
+    {
+        using var socket = NewSocket(address, network);
+        Handshake.Prepare(socket, settings.LostAfter);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(Handshake.Timeout);
+        await socket.ConnectAsync(address, limit.Token);
+        await using var stream = new SslStream(new NetworkStream(socket));
+        var program = await Handshake.Connect(stream, settings.Key, settings.Self, peer.Node, limit.Token);
+        _lastWarning = "";
+        programs.Open(program);
+        var isClosedByPeer = false;
+        using var path = new SendQueue(CancellationTokenSource.CreateLinkedTokenSource(cancel));
+        try
+        {
+            lock (_gate)
+            {
+                _open.Add(path);
+                foreach (var message in _retained.Values)
+                {
+                    path.Add(Frames.Of(++_number, message));
+                }
+            }
+
+            var first = await Task.WhenAny(path.Write(stream), Listen(stream, program, path.Cancel));
+            isClosedByPeer = first is { IsFaulted: true, Exception.InnerException: { } fault }
+                ? Handshake.IsClosedByPeer(fault) : first.IsCompletedSuccessfully;
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                _open.Remove(path);
+            }
+
+            path.End();
+            programs.Close(program, isClosedByPeer && !cancel.IsCancellationRequested);
+        }
+
+        return true;
+    }
+
+    // Reads from an outbound connection to detect its end. The only message that a peer sends here is its node list, if
+    // this node is not in it.
+    private Task Listen(SslStream stream, LinkMember program, CancellationToken cancel) =>
+        Frames.Read(stream, (_, message) => events.OnMessage(program, message), cancel);
+
+    private void Explain(IPEndPoint address, Exception fault)
+    {
+        var why = fault switch
+        {
+            AuthenticationException => $"{address} has another key than this node: the file of the key must be the same on all nodes",
+            InvalidDataException => $"{address}: {fault.Message}",
+            _ => "",
+        };
+        if (why.Length > 0 && why != _lastWarning)
+        {
+            _lastWarning = why;
+            events.OnWarning(why);
+        }
+    }
+
+    private sealed class SendQueue(CancellationTokenSource ended) : IDisposable
+    {
+        private readonly Channel<byte[]> _frames = Channel.CreateUnbounded<byte[]>(
+            new UnboundedChannelOptions { SingleReader = true });
+
+        private long _waiting;
+
+        public CancellationToken Cancel => ended.Token;
+
+        public void Add(byte[] frame)
+        {
+            if (Interlocked.Add(ref _waiting, frame.Length) > MaxBacklogBytes)
+            {
+                End();
+                return;
+            }
+
+            _frames.Writer.TryWrite(frame);
+        }
+
+        public void End()
+        {
+            _frames.Writer.TryComplete();
+            ended.Cancel();
+        }
+
+        // Writes the queued frames, batching those that are waiting into one write.
+        public async Task Write(SslStream stream)
+        {
+            var buffer = new MemoryStream();
+            while (await _frames.Reader.WaitToReadAsync(ended.Token))
+            {
+                while (buffer.Length < LargestWrite && _frames.Reader.TryRead(out var frame))
+                {
+                    buffer.Write(frame);
+                }
+
+                await stream.WriteAsync(buffer.GetBuffer().AsMemory(0, (int)buffer.Length), ended.Token);
+                Interlocked.Add(ref _waiting, -buffer.Length);
+                buffer.SetLength(0);
+                if (buffer.Capacity > LargestWrite)
+                {
+                    buffer.Capacity = 0;
+                }
+            }
+        }
+
+        public void Dispose() => ended.Dispose();
+    }
+}
+
+/// <summary>The kinds of retained message. The latest message of each kind is sent first on every new
+/// connection.</summary>
+internal enum RetainedKind
+{
+    /// <summary>The message is not retained.</summary>
+    None,
+
+    /// <summary>The node list.</summary>
+    Nodes,
+
+    /// <summary>A heartbeat.</summary>
+    Hello,
+
+    /// <summary>The Akka.Cluster join status.</summary>
+    Belongs,
+}

@@ -1,0 +1,209 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using Ha.Actors.Messaging;
+using Ha.InformationBase.Model;
+
+namespace Ha.Engine.Transport;
+
+/// <summary>Accepts inbound connections from peers. Clients without the cluster key or an invitation fail the TLS
+/// handshake. Handshakes from unknown addresses share a few slots, so they cannot delay cluster nodes.</summary>
+internal sealed class PeerListener(MeshSettings settings, ConnectedPeers programs, IMeshEvents events) : IDisposable
+{
+    private const int Backlog = 512;
+    private const int MemberSlots = 64;
+    private const int UnknownSlots = 8;
+
+    // The maximum number of addresses to warn about. Each is reported only once.
+    private const int MaxReported = 32;
+
+    private readonly Dictionary<IPEndPoint, Socket> _sockets = [];
+    private readonly SemaphoreSlim _members = new(MemberSlots);
+    private readonly SemaphoreSlim _unknown = new(UnknownSlots);
+    private readonly HashSet<IPAddress> _reported = [];
+    private volatile HashSet<IPAddress> _known = [];
+    private volatile HashSet<uint> _nodes = [];
+
+    /// <summary>Called with a node's ID when that node has connected and authenticated.</summary>
+    public Action<uint> OnPeerConnected { get; set; } = static _ => { };
+
+    /// <summary>The message for a daemon that has the cluster key but is not in the node list; null to send nothing. It
+    /// carries the current node list.</summary>
+    public byte[]? RemovalNotice { get; set; }
+
+    /// <summary>Listens on the given endpoints, including addresses that are not assigned yet (IP_FREEBIND), and closes
+    /// all other listeners.</summary>
+    /// <exception cref="SocketException">The port is already in use.</exception>
+    public void Open(ValueList<IPEndPoint> endpoints, CancellationToken cancel)
+    {
+        const int ip = 0;
+        const int freeBind = 15;
+        foreach (var (gone, socket) in _sockets.Where(open => !endpoints.Contains(open.Key)).ToList())
+        {
+            socket.Dispose();
+            _sockets.Remove(gone);
+        }
+
+        foreach (var address in endpoints.Where(door => !_sockets.ContainsKey(door)))
+        {
+            var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            _sockets.Add(address, socket);
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
+            socket.SetRawSocketOption(ip, freeBind, BitConverter.GetBytes(1));
+            socket.Bind(address);
+            socket.Listen(Backlog);
+            _ = Accept(socket, cancel);
+        }
+    }
+
+    /// <summary>Sets the node IDs that may connect, and the addresses that get the handshake slots reserved for cluster
+    /// nodes.</summary>
+    public void SetPeers(ValueList<MeshPeer> peers)
+    {
+        _known = [.. peers.SelectMany(peer => peer.Addresses).Select(at => at.Address)];
+        _nodes = [.. peers.Select(peer => peer.Node)];
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _sockets.Values.ToList().ForEach(socket => socket.Dispose());
+
+    private async Task Accept(Socket door, CancellationToken cancel)
+    {
+        while (!cancel.IsCancellationRequested)
+        {
+            Socket socket;
+            try
+            {
+                socket = await door.AcceptAsync(cancel);
+            }
+            catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
+            {
+                return;
+            }
+            catch (SocketException e) when (e.SocketErrorCode is SocketError.OperationAborted or SocketError.NotSocket)
+            {
+                return;
+            }
+            catch (SocketException)
+            {
+                continue; // The client has already disconnected.
+            }
+
+            var places = socket.RemoteEndPoint is IPEndPoint { Address: var from } && _known.Contains(from)
+                ? _members : _unknown;
+            if (places.Wait(0, CancellationToken.None))
+            {
+                _ = Serve(socket, places, cancel);
+            }
+            else
+            {
+                socket.Dispose();
+            }
+        }
+    }
+
+    private async Task Serve(Socket socket, SemaphoreSlim places, CancellationToken cancel)
+    {
+        var isWaiting = true;
+        try
+        {
+            using var owned = socket;
+            Handshake.Prepare(socket, settings.LostAfter);
+            var from = ((IPEndPoint)socket.RemoteEndPoint!).Address;
+            await using var stream = new SslStream(new NetworkStream(socket));
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+            limit.CancelAfter(Handshake.Timeout);
+            try
+            {
+                if (await Handshake.Secure(
+                    stream, settings.Key, settings.Invitations.IsInvited, limit.Token) is { } guest)
+                {
+                    await ServeJoin(stream, guest, limit.Token);
+                    return;
+                }
+
+                var program = await Handshake.Accept(stream, settings.Self, limit.Token);
+                if (!_nodes.Contains(program.NodeId))
+                {
+                    await RejectUnknownNode(stream, program, limit.Token);
+                    return;
+                }
+
+                isWaiting = false;
+                places.Release();
+                OnPeerConnected(program.NodeId);
+                await Read(stream, program, cancel);
+            }
+            catch (Exception e) when (e is AuthenticationException or InvalidDataException)
+            {
+                ReportOnce(from, e);
+            }
+        }
+        catch (Exception e) when (e is IOException or SocketException or OperationCanceledException
+            or ObjectDisposedException)
+        {
+            // The connection ended. The peer reconnects by itself.
+        }
+        finally
+        {
+            if (isWaiting)
+            {
+                places.Release();
+            }
+        }
+    }
+
+    private async Task ServeJoin(SslStream stream, byte[] guest, CancellationToken cancel)
+    {
+        if (settings.Invitations.ReadJoinData() is { } gift
+            && await JoinProtocol.Answer(stream, gift, cancel))
+        {
+            settings.Invitations.Accepted(guest);
+        }
+    }
+
+    // Sends the node list to a daemon that is not in it, and closes the connection. Either the node was removed while
+    // it was offline, or it was added on another node and will reconnect once the new list has arrived here.
+    private async Task RejectUnknownNode(SslStream stream, LinkMember program, CancellationToken cancel)
+    {
+        if (RemovalNotice is { } farewell)
+        {
+            await stream.WriteAsync(Frames.Of(1, farewell), cancel);
+        }
+
+        await stream.ShutdownAsync();
+        throw new InvalidDataException($"node {program.NodeId} has this cluster's key, and is none of its nodes");
+    }
+
+    private async Task Read(SslStream stream, LinkMember program, CancellationToken cancel)
+    {
+        var isClosedByPeer = false;
+        programs.Open(program);
+        try
+        {
+            await Frames.Read(stream, (number, message) => programs.Receive(program, number, message), cancel);
+            isClosedByPeer = true;
+        }
+        catch (Exception e) when (Handshake.IsClosedByPeer(e))
+        {
+            isClosedByPeer = true;
+        }
+        finally
+        {
+            programs.Close(program, isClosedByPeer);
+        }
+    }
+
+    private void ReportOnce(IPAddress from, Exception fault)
+    {
+        lock (_reported)
+        {
+            if (_reported.Count < MaxReported && _reported.Add(from))
+            {
+                events.OnWarning(fault is InvalidDataException ? $"{from}: {fault.Message}"
+                    : $"{from} called without this cluster's key, and was refused; if it is a node, copy the file of the key to it");
+            }
+        }
+    }
+}

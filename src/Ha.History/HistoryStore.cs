@@ -1,0 +1,260 @@
+namespace Ha.History;
+
+/// <summary>Persists a node's history without blocking the daemon. A background thread fetches new items and appends
+/// them to a spool file, which is periodically flushed to the database. A storage failure is reported once and then
+/// retried.</summary>
+public sealed class HistoryStore : IDisposable
+{
+    // Shutdown waits at most this long for the thread, in case the disk hangs.
+    private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly HistorySettings _settings;
+    private readonly IReadOnlyList<HistoryStream> _streams;
+    private readonly Func<HistoryWriteJob, CancellationToken, HistoryWriteResult> _runWriter;
+    private readonly Action<HistoryStatusMessage> _report;
+    private readonly HistorySpool _spool;
+    private readonly HistoryGaps _gaps;
+    private readonly HistoryMarks _marks;
+    private readonly Dictionary<string, long> _last = new(StringComparer.Ordinal);
+    private readonly AutoResetEvent _wake = new(false);
+    private readonly Thread _thread;
+    private readonly CancellationTokenSource _stopping = new();
+    private long _triedAt = TimeProvider.System.GetTimestamp();
+    private string _error = "";
+
+    /// <summary>Starts the background thread.</summary>
+    /// <param name="settings">The storage location and the intervals.</param>
+    /// <param name="streams">The streams to persist.</param>
+    /// <param name="keep">Runs <see cref="HistoryWriter"/> in a separate process. Stops waiting for it when the daemon
+    /// shuts down.</param>
+    /// <param name="tell">Receives storage failure and recovery messages. Called on the background thread.</param>
+    public HistoryStore(
+        HistorySettings settings, IReadOnlyList<HistoryStream> streams,
+        Func<HistoryWriteJob, CancellationToken, HistoryWriteResult> keep, Action<HistoryStatusMessage> tell)
+    {
+        (_settings, _streams, _runWriter, _report) = (settings, streams, keep, tell);
+        (_spool, _gaps) = (new HistorySpool(settings.Path), new HistoryGaps(settings.Path));
+        _marks = new HistoryMarks(settings.Server is null ? null : settings.Path);
+        _thread = new Thread(Work) { Name = "history", IsBackground = true };
+        _thread.Start();
+    }
+
+    /// <summary>The ranges of history that this node is missing.</summary>
+    internal HistoryGaps Gaps => _gaps;
+
+    /// <summary>True once the stored items and the gaps are known. Until then, backfill requests from other nodes are
+    /// not answered.</summary>
+    internal bool IsReady { get; private set; }
+
+    /// <summary>Called on the background thread when a new gap is found.</summary>
+    internal Action GapFound { get; set; } = static () => { };
+
+    /// <summary>Signals that new items are available. Does not block.</summary>
+    public void NotifyNewItems() => _wake.Set();
+
+    /// <summary>Queries one stream. If the database fails or times out, returns the spooled items and the
+    /// error.</summary>
+    public async Task<HistoryAnswer> Read(string stream, HistoryQuery query, CancellationToken cancel)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(_settings.AnswerTimeout);
+        var trouble = "";
+        IReadOnlyList<HistoryItem> waiting = [], told = [];
+        try
+        {
+            (waiting, told) = (_spool.Read(stream), _spool.Read(HistorySpool.BackfillStreamOf(stream)));
+            var found = await Task.Factory.StartNew(
+                () => HistoryReader.Read(Database(), waiting, told, stream, query, limit.Token), limit.Token,
+                TaskCreationOptions.LongRunning, TaskScheduler.Default).WaitAsync(limit.Token);
+            return new HistoryAnswer(found, "");
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            trouble = $"{Location} is not read within {_settings.AnswerTimeout.TotalSeconds:0} s";
+        }
+        catch (Exception e) when (HistoryErrors.IsRetryable(e))
+        {
+            trouble = $"{Location}: {e.Message}";
+        }
+
+        return new HistoryAnswer(HistoryReader.Read(null, waiting, told, stream, query, cancel), trouble);
+    }
+
+    /// <summary>Returns the number of items that are retained for a stream.</summary>
+    internal long LimitOf(string stream) => _streams.FirstOrDefault(one => one.Name == stream)?.Limit ?? 0;
+
+    /// <summary>Spools items that were backfilled from another node.</summary>
+    /// <exception cref="IOException">The spool cannot be written right now.</exception>
+    internal void AddBackfilled(string stream, IReadOnlyList<HistoryItem> items)
+    {
+        if (items.Count > 0 && _streams.FirstOrDefault(one => one.Name == stream) is { } known)
+        {
+            _spool.Append(HistorySpool.BackfillStreamOf(stream), items);
+            known.OnBackfilled(items);
+            NotifyNewItems();
+        }
+    }
+
+    /// <summary>Stops the background thread, giving it a short time to spool the remaining items.</summary>
+    public void Dispose()
+    {
+        _stopping.Cancel();
+        _thread.Join(s_stopTimeout);
+    }
+
+    private void Work()
+    {
+        while (!_stopping.IsCancellationRequested)
+        {
+            WaitHandle.WaitAny([_stopping.Token.WaitHandle, _wake], TimeToWait());
+            // Wait briefly, so that a burst of related items is written in one batch.
+            _stopping.Token.WaitHandle.WaitOne(_settings.WriteDelay);
+            var trouble = Try(SpoolNewItems);
+            if (trouble.Length > 0)
+            {
+                _triedAt = TimeProvider.System.GetTimestamp();
+            }
+            else if (!_spool.IsEmpty && !_stopping.IsCancellationRequested)
+            {
+                trouble = TimeUntilFlush() <= TimeSpan.Zero || (_error.Length == 0 && _spool.IsLarge) ? Try(
+                    FlushToDatabase) : _error;
+            }
+
+            if (!_stopping.IsCancellationRequested)
+            {
+                ReportStatus(trouble);
+            }
+        }
+    }
+
+    private TimeSpan TimeToWait() =>
+        _error.Length == 0 && _spool.IsEmpty ? Timeout.InfiniteTimeSpan
+        : TimeUntilFlush() is { Ticks: > 0 } left ? left
+        : TimeSpan.Zero;
+
+    private TimeSpan TimeUntilFlush() => (_error.Length > 0 ? _settings.RetryInterval : _settings.FlushInterval)
+        - TimeProvider.System.GetElapsedTime(_triedAt);
+
+    private static string Try(Func<string> work)
+    {
+        try
+        {
+            return work();
+        }
+        catch (Exception e) when (HistoryErrors.IsRetryable(e))
+        {
+            return e.Message;
+        }
+    }
+
+    private string SpoolNewItems()
+    {
+        foreach (var stream in _streams)
+        {
+            if (!_last.TryGetValue(stream.Name, out var last))
+            {
+                var waiting = _spool.Read(stream.Name);
+                last = waiting.Count == 0 && _marks.Find(stream.Name) is { } mark
+                    ? mark : HistoryReader.LastNumber(Database(), waiting, stream.Name);
+            }
+
+            if (last > stream.Newest())
+            {
+                StartNewHistory();
+                last = 0;
+            }
+
+            if (stream.After(last) is { Count: > 0 } items)
+            {
+                AddGaps(stream.GapsBefore(last, items));
+                _spool.Append(stream.Name, items);
+                last = items[^1].Number;
+            }
+
+            _last[stream.Name] = last;
+        }
+
+        IsReady = true;
+        return "";
+    }
+
+    private string FlushToDatabase()
+    {
+        _spool.Take();
+        var limits = _streams.ToDictionary(stream => stream.Name, stream => stream.Limit);
+        var order = new HistoryWriteJob(_settings.Path, _spool.Taken, limits)
+        {
+            Server = _settings.Server,
+            Password = _settings.Server is null ? "" : Password(),
+        };
+        var result = _runWriter(order, _stopping.Token);
+        _triedAt = TimeProvider.System.GetTimestamp();
+        if (result.Note.Length > 0)
+        {
+            // The writer found a corrupt database and started a new one, so record all earlier items as a gap.
+            AddGaps(_streams.Select(stream => new HistoryGap(
+                stream.Name, 0, HistorySpool.Read(_spool.Taken, stream.Name).FirstOrDefault()?.Number
+                    ?? _last.GetValueOrDefault(stream.Name) + 1, [])));
+        }
+
+        if (result.Trouble.Length == 0)
+        {
+            _marks.Set(_last);
+            _spool.Drop();
+        }
+
+        if (result.Note.Length > 0)
+        {
+            _report(new HistoryStatusMessage(IsTrouble: false, result.Note));
+        }
+
+        return result.Trouble;
+    }
+
+    private string Location => _settings.Server?.Address.ToString() ?? _settings.Path;
+
+    private HistoryDatabase Database() =>
+        HistoryDatabase.Of(_settings.Path, _settings.Server, _settings.Server is null ? "" : Password());
+
+    private string Password() => _settings.Password() switch
+    {
+        ({ Length: > 0 } error, _) => throw new IOException(error),
+        (_, var secret) => secret,
+    };
+
+    private void AddGaps(IEnumerable<HistoryGap> gaps)
+    {
+        if (gaps.ToList() is { Count: > 0 } found)
+        {
+            _gaps.Add(found);
+            GapFound();
+        }
+    }
+
+    // Called when the history has higher numbers than the replicated log, which means that it belongs to an earlier
+    // cluster.
+    private void StartNewHistory()
+    {
+        FlushToDatabase();
+        _spool.Clear();
+        _gaps.Clear();
+        _last.Clear();
+        _marks.Set(_last);
+        var place = Database().SetAside([.. _streams.Select(stream => stream.Name)]);
+        _report(new HistoryStatusMessage(IsTrouble: false, $"the history of an earlier cluster is kept as {place}; a new one begins"));
+    }
+
+    private void ReportStatus(string trouble)
+    {
+        var before = _error;
+        _error = trouble;
+        if (trouble.Length > 0 && before.Length == 0)
+        {
+            _report(new HistoryStatusMessage(IsTrouble: true, $"the history cannot be written: {trouble}; it is tried again until it can"));
+        }
+        else if (trouble.Length == 0 && before.Length > 0)
+        {
+            _report(new HistoryStatusMessage(IsTrouble: false, "the history can be written again"));
+        }
+    }
+}

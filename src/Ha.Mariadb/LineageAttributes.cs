@@ -1,0 +1,57 @@
+using System.Globalization;
+using Ha.Resources.Database;
+
+namespace Ha.Mariadb;
+
+/// <summary>Publishes and reads the node attributes that <see cref="LineageChecks"/> needs for MySQL. Each value is an
+/// era (promotion number) and a GTID set. Nothing is published for MariaDB.</summary>
+internal sealed class LineageAttributes(MariadbServer server)
+{
+    private const string LineageName = "lineage";
+    private const string HeldName = "held";
+
+    /// <summary>Saves and publishes the lineage of the local server, which must be the primary of the given sync
+    /// record.</summary>
+    /// <returns>An error message, or empty on success.</returns>
+    public async Task<string> PublishLineage(SyncRecord record, MariadbStatus status, CancellationToken cancel)
+    {
+        if (status.Sets is not { } sets)
+        {
+            return "";
+        }
+
+        var lineage = LineageChecks.Of(sets);
+        server.DataDirectory.Write(lineage);
+        return await Publish(LineageName, record, lineage, cancel);
+    }
+
+    /// <summary>Returns the lineage of the sync record's primary, or null if the primary has not published
+    /// it.</summary>
+    public GtidSet? Of(SyncRecord record) => Published(record.Primary, LineageName, record);
+
+    /// <summary>Publishes the GTID set that the latest data report counted. Call this before publishing that
+    /// report.</summary>
+    /// <returns>An error message, or empty on success.</returns>
+    public Task<string> PublishHeld(CancellationToken cancel) => server.Facts.Record is { } record
+        && (server.Process.IsAlive() ? server.LastStatus?.Sets?.All : GtidSet.Parse(server.DataDirectory.Marker?.Gtid ?? "")) is { IsEmpty: false } held
+            ? Publish(HeldName, record, held, cancel) : server.Facts.Publish(HeldName, null, cancel);
+
+    /// <summary>Returns the GTID set that a node published with <see cref="PublishHeld"/> under the current primary, or
+    /// null if there is none.</summary>
+    public GtidSet? HeldBy(string node) => server.Facts.Record is { } record ? Published(node, HeldName, record) : null;
+
+    /// <summary>Returns a message that lists this replica's errant transactions, or empty if there are none.</summary>
+    public string Errant(MariadbStatus status) => status.Sets is { } sets && server.DataDirectory.Lineage is { } lineage
+        && server.Facts.Record is { } record && record.Primary != server.Facts.Cluster.Self
+        && LineageChecks.Errant(sets, lineage) is { IsEmpty: false } errant
+            ? $"it has errant transactions, which no primary wrote: {errant.Text}" : "";
+
+    private Task<string> Publish(string name, SyncRecord record, GtidSet set, CancellationToken cancel) =>
+        server.Facts.Publish(name, $"{EraOf(record)} {set.Text}", cancel);
+
+    private GtidSet? Published(string node, string name, SyncRecord record) =>
+        server.Facts.Published(node, name)?.Split(' ') is [var era, var set] && era == EraOf(record)
+            ? GtidSet.Parse(set) : null;
+
+    private static string EraOf(SyncRecord record) => record.Reached.Timeline.ToString(CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,216 @@
+using System.Globalization;
+using Ha.InformationBase.Model;
+using Ha.Resources.Database;
+
+namespace Ha.Mariadb;
+
+/// <summary>The periodic work on a primary: maintains the set of replicas that may acknowledge commits (the voters),
+/// serves data copies, and produces warnings for the administrator.</summary>
+internal sealed class MariadbPrimaryLoop(MariadbServer server)
+{
+    // Background work pauses for this long after a promotion, so that reconnecting clients are served first.
+    private static readonly TimeSpan s_clientGracePeriod = TimeSpan.FromMilliseconds(300);
+
+    // The set of synchronous replicas (voters) is left unchanged for this long after a promotion, because the old
+    // primary often returns quickly.
+    private static readonly TimeSpan s_voterChangeDelay = TimeSpan.FromSeconds(1);
+
+    // A commit that has waited this long for a semi-sync acknowledgment will not get one without a dummy write.
+    private static readonly TimeSpan s_pushInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_pushTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly Dictionary<string, long> _silent = new(StringComparer.Ordinal);
+    private IServerCopy? _copy;
+    private long? _promotedAt;
+    private long _point;
+    private (string Release, long Point, ulong Number)? _stuck;
+    private long _pushedAt;
+    private Task _pushing = Task.CompletedTask;
+
+    /// <summary>Resets the state after the server was promoted, or after the daemon found it already running.</summary>
+    public void Reset(bool isPromoted)
+    {
+        _silent.Clear();
+        _stuck = null;
+        (_promotedAt, _point) = (isPromoted ? server.Time.GetTimestamp() : null, 0);
+    }
+
+    /// <summary>True shortly after a promotion, while clients are reconnecting.</summary>
+    public bool IsJustPromoted => IsWithin(s_clientGracePeriod);
+
+    /// <summary>Runs one reconcile pass on the primary.</summary>
+    /// <returns>Warnings for the administrator, or empty if there are none.</returns>
+    public async Task<string> Reconcile(MariadbStatus status, CancellationToken cancel)
+    {
+        var facts = server.Facts;
+        if (facts.Record is not { } record || record.Primary != facts.Cluster.Self)
+        {
+            return "";
+        }
+
+        var untold = await server.Lineage.PublishLineage(record, status, cancel);
+        await facts.PublishPrimary(record.Reached.Lsn, isReady: true, cancel);
+        await facts.Publish(ReplicaAttribute.Name, null, cancel);
+        _copy ??= status.Dialect.CopyFor(server);
+        var wasHolding = _copy.IsHoldingWrites;
+        await _copy.Serve(CancellationToken.None);
+        var notes = (string[])
+        [
+            IsWithin(s_voterChangeDelay) ? "" : await UpdateVoters(record, cancel),
+            untold.Length > 0 ? $"no replica can begin to follow: {untold}" : "",
+            wasHolding ? "the primary refuses writes until a replica has a copy of its data"
+                : status.IsReadOnly ? "somebody made the primary read_only: it refuses writes (set global read_only = 0)" : "",
+            status.IsWaiting ? "" : $"ACKNOWLEDGES WITHOUT A COPY: somebody set {status.Dialect.SemiSyncPrimary} to 0",
+        ];
+        if (!status.IsWaiting)
+        {
+            await server.Execute(sql => $"set global {sql.SemiSyncPrimary} = 1", cancel);
+        }
+
+        return string.Join("; ", notes.Where(note => note.Length > 0));
+    }
+
+    private bool IsWithin(TimeSpan time) => _promotedAt is { } at && server.Time.GetElapsedTime(at) < time;
+
+    private async Task<string> UpdateVoters(SyncRecord record, CancellationToken cancel)
+    {
+        var view = ViewOf(record);
+        if (view.Others.Any(one =>
+            one is { IsFollowing: true, SilentSince: null } && record.Voters.Contains(one.Node)))
+        {
+            await TriggerAck(cancel);
+        }
+
+        switch (VoterMachine.Next(view))
+        {
+            case VoterStep.Commit commit:
+                var error = await server.Facts.CommitRecord(record, commit.Record, cancel);
+                if (error.Length == 0)
+                {
+                    server.Log($"each commit is on one of {string.Join(", ", commit.Record.Voters)}, too");
+                }
+
+                return error.Length > 0 ? $"the voters could not be committed: {error}" : "";
+            case VoterStep.NewPoint mark:
+                await PublishPoint(record, mark.Number, cancel);
+                return "";
+            case VoterStep.Idle rest:
+                await ReleaseStuckCommit(view, cancel);
+                return rest.Note;
+            default:
+                return "";
+        }
+    }
+
+    // Publishes a new sync point: a numbered binlog position that replicas report reaching. The position is read only
+    // after the need for the point arose, so it covers everything that any replica had received before then.
+    private async Task<ulong?> PublishPoint(SyncRecord record, long point, CancellationToken cancel)
+    {
+        if (await server.QueryStatus(cancel) is not { } now)
+        {
+            return null;
+        }
+
+        var name = new WalPosition(record.Reached.Timeline, (ulong)point);
+        var text = string.Create(CultureInfo.InvariantCulture, $"{name} {now.Number}");
+        if ((await server.Facts.Publish(ReplicaAttribute.PointName, text, cancel)).Length > 0)
+        {
+            return null;
+        }
+
+        _point = point;
+        return now.Number;
+    }
+
+    // When two commit groups are waiting for an acknowledgment, nothing more reaches the binlog, so a dummy write
+    // cannot help. Once a synchronous replica has reported through the cluster that it has the whole binlog, that
+    // report replaces the missing acknowledgment and the waiting commit is released.
+    private async Task ReleaseStuckCommit(VoterView view, CancellationToken cancel)
+    {
+        var voters = view.Others
+            .Where(one => one is { IsFollowing: true, SilentSince: null } && view.Record.Voters.Contains(one.Node))
+            .ToList();
+        if (_pushing.IsCompleted || voters.Count == 0 || server.LastStatus?.Dialect.StuckCommitSql is not { } text
+            || await server.QueryColumn(text, cancel) is not [var release, ..])
+        {
+            return;
+        }
+
+        if (_stuck is not { } stuck || stuck.Release != release
+            || (await server.QueryStatus(cancel))?.Number != stuck.Number)
+        {
+            _stuck = await PublishPoint(view.Record, _point + 1, cancel) is { } number
+                ? (release, _point, number) : null;
+        }
+        else if (voters.Find(one => one.Covered >= stuck.Point) is { } voter)
+        {
+            server.Log($"lets a commit through that {voter.Node} has, and did not answer for");
+            await server.Execute(release, cancel);
+        }
+    }
+
+    // A replica acknowledges each transaction that it receives, which also covers all earlier ones, but it never
+    // acknowledges what it received before semi-sync was enabled. On an idle primary such a commit would wait forever,
+    // so a dummy write is issued to trigger an acknowledgment.
+    private async Task TriggerAck(CancellationToken cancel)
+    {
+        if (!_pushing.IsCompleted || server.Time.GetElapsedTime(_pushedAt) < s_pushInterval)
+        {
+            return;
+        }
+
+        _pushedAt = server.Time.GetTimestamp();
+        if (await server.QueryColumn(
+            "select id from information_schema.processlist where state like 'Waiting for semi-sync ACK%' and time >= 1", cancel) is { Count: > 0 })
+        {
+            _pushing = Task.Run(DummyWrite, CancellationToken.None);
+        }
+    }
+
+    // Uses a separate connection, because the dummy write blocks for an acknowledgment like any other commit.
+    private async Task DummyWrite()
+    {
+        try
+        {
+            using var session = await MariadbSession.Open(server.Settings, server.Account);
+            await session.Execute("drop table if exists mysql.ha_nothing", s_pushTimeout, CancellationToken.None);
+        }
+        catch (Exception e) when (MariadbServer.IsExpected(e))
+        {
+            // A later reconcile pass retries the write.
+        }
+    }
+
+    private VoterView ViewOf(SyncRecord record)
+    {
+        var (cluster, era) = (server.Facts.Cluster, record.Reached.Timeline);
+        var words = cluster.Nodes.Concat(record.Voters).Distinct(StringComparer.Ordinal).Where(
+            node => node != cluster.Self)
+            .Select(
+                node => (Node: node, Word: ReplicaAttribute.Parse(server.Facts.Published(node, ReplicaAttribute.Name))))
+            .ToList();
+        long NumberOf(WalPosition? point) => point is { } one && one.Timeline == era ? (long)one.Lsn : 0;
+
+        // After a daemon restart, continue numbering from the highest sync point that the replicas have reported.
+        _point = Math.Max(_point, words.Select(one => NumberOf(one.Word?.Covered)).DefaultIfEmpty().Max());
+        foreach (var (node, word) in words)
+        {
+            if (!cluster.IsOff(node) && word?.SilentUnder != record.Serial)
+            {
+                _silent.Remove(node);
+            }
+            else
+            {
+                _silent.TryAdd(node, _point);
+            }
+        }
+
+        return new VoterView(
+            cluster.Self, record, _point,
+            words.Select(one => new MariadbReplicaView(
+                one.Node, one.Word is { IsFollowing: true } && cluster.Members.Contains(one.Node),
+                _silent.TryGetValue(one.Node, out var since) ? since : null, NumberOf(one.Word?.Covered),
+                    NumberOf(one.Word?.Wanted)))
+                .ToValueList());
+    }
+}

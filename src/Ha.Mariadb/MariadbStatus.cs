@@ -1,0 +1,44 @@
+namespace Ha.Mariadb;
+
+/// <summary>A snapshot of a MariaDB or MySQL server's replication state.</summary>
+/// <param name="Dialect">Whether the server is MariaDB or MySQL.</param>
+/// <param name="IsReadOnly">True if <c>read_only</c> is set.</param>
+/// <param name="IsSealed">True if the strictest read-only mode is set; see <see cref="ServerDialect.Seal"/>.</param>
+/// <param name="Logged">The GTID position at the end of the server's own binlog.</param>
+/// <param name="Applied">The GTID position up to which it has applied replicated transactions.</param>
+/// <param name="MayAcknowledge">True if semi-sync is enabled for the replica role, so that it acknowledges received
+/// transactions.</param>
+/// <param name="IsWaiting">True if semi-sync is enabled for the primary role, so that commits wait for a
+/// replica.</param>
+/// <param name="Source">The replica status; null if no replication source is configured.</param>
+/// <param name="IsOurs">True if the agent started the server, and so with the options that prevent data loss.</param>
+/// <param name="Sets">The server's GTID sets; null for MariaDB, which has none.</param>
+internal sealed record MariadbStatus(
+    ServerDialect Dialect, bool IsReadOnly, bool IsSealed, string Logged, string Applied, bool MayAcknowledge,
+    bool IsWaiting, ReplicaThreadStatus? Source, bool IsOurs, GtidStatus? Sets)
+{
+    /// <summary>True if no account can write, not even a privileged one, and no commit is in progress.</summary>
+    public bool IsQuiesced => IsSealed && Dialect.SealsAll;
+
+    /// <summary>The number of the server's latest transaction, whether applied or only received.</summary>
+    public ulong Number => GtidText.NumberOf(GtidText.Merge(GtidText.Merge(Logged, Applied), Source?.Received ?? ""));
+}
+
+/// <summary>The relevant columns of <c>SHOW REPLICA STATUS</c>.</summary>
+/// <param name="Host">The address of the replication source.</param>
+/// <param name="Receiving">The state of the I/O thread: Yes, No, Connecting and so on.</param>
+/// <param name="Applying">The state of the SQL thread: Yes or No.</param>
+/// <param name="Received">The GTID position received from the source.</param>
+/// <param name="ReceiveError">The I/O thread's last error; the number is 0 if there is none.</param>
+/// <param name="ApplyError">The SQL thread's last error.</param>
+internal sealed record ReplicaThreadStatus(
+    string Host, string Receiving, string Applying, string Received, (int Number, string Text) ReceiveError,
+    (int Number, string Text) ApplyError)
+{
+    /// <summary>True if both the I/O thread and the SQL thread are running.</summary>
+    public bool IsRunning => Receiving == "Yes" && Applying == "Yes";
+
+    /// <summary>True if the primary cannot serve this replica's position, because its binlog was purged or has diverged
+    /// (MariaDB error 1236, MySQL error 13114).</summary>
+    public bool HasNoPosition => ReceiveError.Number is 1236 or 13114;
+}

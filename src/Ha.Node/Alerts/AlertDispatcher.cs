@@ -1,0 +1,206 @@
+using System.Collections.Concurrent;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
+using Ha.Node.Events;
+
+namespace Ha.Node.Alerts;
+
+/// <summary>The numbers of delivered, lost and pending notifications of one alert.</summary>
+internal sealed record AlertCounts(string Alert, long Delivered, long Lost, int Waiting)
+{
+    /// <summary>Returns the sum of both sets of counts.</summary>
+    public AlertCounts Plus(AlertCounts other) =>
+        new(Alert, Delivered + other.Delivered, Lost + other.Lost, Waiting + other.Waiting);
+}
+
+/// <summary>Sends the alerts configured in <c>alerts { }</c>. All nodes number events identically, and a
+/// <see cref="DeliveryCursor"/> in the replicated log records how far each recipient has been served. A new coordinator
+/// resumes delivery from that cursor.</summary>
+internal sealed class AlertDispatcher : IDisposable
+{
+    // The cursor also advances, every this many log entries, when there is nothing to send. A new coordinator then
+    // never has to search far back in the history.
+    private const int ChangesBetweenCursors = 500;
+
+    // Without a cursor, a new coordinator sends the events of this period, which its predecessor may not have
+    // delivered.
+    private static readonly TimeSpan s_resendWindow = TimeSpan.FromSeconds(5);
+
+    private readonly AlertPorts _ports;
+    private readonly CancellationTokenSource _end = new();
+    private readonly Lock _gate = new();
+    private readonly ConcurrentDictionary<string, AlertCounts> _counts = new(StringComparer.Ordinal);
+    private readonly EventTimes _times = new();
+
+    // All cursors seen so far, merged. They are kept here because the CIB drops a node's cursor when the node is
+    // fenced, leaves or restarts.
+    private DeliveryCursor? _cursor;
+    private DispatchTerm? _term;
+    private string? _predecessor;
+    private long _index = -1;
+    private long _flushStartedAt;
+    private bool _isStopped;
+
+    /// <summary>Creates the dispatcher.</summary>
+    /// <param name="past">Rebuilds old events from the history; null if the node keeps none.</param>
+    /// <param name="receiver">Delivers notifications.</param>
+    /// <param name="time">The clock.</param>
+    /// <param name="log">Logs delivery problems.</param>
+    /// <param name="mark">Tries to store a cursor in this node's <see cref="DeliveryCursor.Attribute"/>.</param>
+    public AlertDispatcher(
+        AlertReplay? past, IAlertReceiver receiver, TimeProvider time, Action<string> log, Func<string, Task> mark) =>
+        _ports = new AlertPorts(
+            new AlertBacklog(past), receiver, time, log, mark,
+            more => _counts.AddOrUpdate(more.Alert, more, (_, known) => known.Plus(more)), _end.Token);
+
+    /// <summary>The delivery counters of each alert.</summary>
+    public IReadOnlyList<AlertCounts> Counts =>
+    [
+        .. (Volatile.Read(ref _term)?.Workers ?? []).Select(way => new AlertCounts(way.Alert.Id, 0, 0, way.Waiting))
+            .Concat(_counts.Values).GroupBy(counts => counts.Alert)
+            .Select(all => all.Aggregate((one, other) => one.Plus(other))),
+    ];
+
+    /// <summary>True while notifications are pending for a responsive recipient, but for at most 2 s after the first
+    /// such call. Polled during shutdown, because this node may be the last one that can deliver them.</summary>
+    public bool IsFlushing
+    {
+        get
+        {
+            lock (_gate)
+            {
+                if (_term?.Workers.Any(way => way.IsDelivering) != true)
+                {
+                    _flushStartedAt = 0;
+                    return false;
+                }
+
+                _flushStartedAt = _flushStartedAt == 0 ? _ports.Time.GetTimestamp() : _flushStartedAt;
+                return _ports.Time.GetElapsedTime(_flushStartedAt) < DispatchTerm.HandoverTimeout;
+            }
+        }
+    }
+
+    /// <summary>Queues the events of newly committed changes and, on the coordinator, starts their delivery.</summary>
+    /// <param name="before">The CIB before the changes.</param>
+    /// <param name="view">The cluster state after the changes.</param>
+    /// <param name="changes">The committed changes, in log order.</param>
+    /// <param name="now">This host's wall-clock time.</param>
+    /// <param name="behind">How far the cluster clock lags behind <paramref name="now"/>.</param>
+    public void OnCommitted(
+        Cib before, ReplicaView view, ValueList<CommittedChange> changes, DateTimeOffset now, TimeSpan behind = default)
+    {
+        lock (_gate)
+        {
+            var (heard, known) = (_index, view.CommitIndex - changes.Count);
+            _index = view.CommitIndex;
+            if (_isStopped || view.Cib.Configuration.Alerts.IsEmpty)
+            {
+                _term?.Close();
+                (_term, _predecessor) = (null, null);
+                DiscardThrough(view.CommitIndex);
+                return;
+            }
+
+            if (known != heard)
+            {
+                Skip(known, (changes.IsEmpty ? view.Cib : before).Status);
+            }
+
+            foreach (var committed in changes)
+            {
+                var after = committed.Index == view.CommitIndex
+                    ? view.Cib : CibChanges.Apply(before, committed.Change).Cib;
+                ProcessChange(committed, before.Status, after, view.Self, _times.Of(committed.Change, now, behind));
+                before = after;
+            }
+
+            if (view.IsCoordinator)
+            {
+                _term ??= new DispatchTerm(
+                    _ports, view, _cursor ?? new DeliveryCursor(_ports.Backlog.Before(now - s_resendWindow), default),
+                    _predecessor);
+            }
+
+            _term?.Update(view, AlertEntry.EndOf(known));
+        }
+    }
+
+    /// <summary>Stops delivery for a clean shutdown and publishes the final cursor for the next coordinator.</summary>
+    public Task Leave()
+    {
+        lock (_gate)
+        {
+            _isStopped = true;
+            return HandOver();
+        }
+    }
+
+    /// <summary>Cancels deliveries in progress.</summary>
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            _isStopped = true;
+            _term?.Close();
+        }
+
+        _end.Cancel();
+        _end.Dispose();
+    }
+
+    // Events from a period in which no alerts were configured are never delivered.
+    private void DiscardThrough(long index)
+    {
+        _ports.Backlog.ResetAfter(index);
+        _cursor = null;
+    }
+
+    // Handles a gap in the log entries seen by this daemon, which has just started or was disconnected for a long time.
+    private void Skip(long index, Status status)
+    {
+        _ = HandOver();
+        _ports.Backlog.ResetAfter(index);
+        _cursor = status.Nodes.Select(DeliveryCursor.Of).Aggregate(_cursor, (all, one) => one?.Merge(all) ?? all);
+    }
+
+    private void ProcessChange(CommittedChange committed, Status before, Cib after, string self, DateTimeOffset at)
+    {
+        if (after.Configuration.Alerts.IsEmpty)
+        {
+            DiscardThrough(committed.Index);
+            return;
+        }
+
+        switch (committed.Change)
+        {
+            case CibChange.SetAttribute { Name: DeliveryCursor.Attribute, Value: { } text } set:
+                var mark = DeliveryCursor.Parse(text);
+                _cursor = mark.Merge(_cursor);
+                _predecessor = mark.IsLast && set.Node == _predecessor ? null : _predecessor;
+                _term?.OnCursor(set.Node, mark);
+                break;
+            case CibChange.StartEpoch start when start.Coordinator != self:
+                _ = HandOver();
+                break;
+            case CibChange.StartEpoch:
+                _predecessor = AlertChecks.Predecessor(before, after.Status, self);
+                break;
+        }
+
+        var entries = AlertEntry.Of(committed, before, after, at).ToList();
+        if (entries.Count > 0 || committed.Change is CibChange.StartEpoch
+            || committed.Index % ChangesBetweenCursors == 0)
+        {
+            _ports.Backlog.Add(committed.Index, entries);
+        }
+    }
+
+    private Task HandOver()
+    {
+        (var shift, _term) = (_term, null);
+        _cursor = shift?.Cursor.Merge(_cursor) ?? _cursor;
+        return shift?.HandOver() ?? Task.CompletedTask;
+    }
+}

@@ -1,0 +1,66 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using Ha.InformationBase.Model;
+
+namespace Ha.Node.Alerts;
+
+/// <summary>Alert delivery progress: the event number up to which recipients have been served, with separate numbers
+/// for recipients that lag. A cursor stays valid regardless of which node wrote it and when, so cursors can be
+/// merged.</summary>
+/// <param name="All">The position of every recipient not listed in <paramref name="Late"/>.</param>
+/// <param name="Late">The positions of lagging recipients, keyed by <see cref="NameOf"/>.</param>
+internal sealed record DeliveryCursor(long All, ValueMap<long> Late)
+{
+    /// <summary>The node attribute that stores the cursor.</summary>
+    public const string Attribute = CibChange.AlertsTold;
+
+    private const string FinalFlag = "last";
+
+    /// <summary>True if this is the final cursor of a node that has stopped delivering.</summary>
+    public bool IsLast { get; init; }
+
+    /// <summary>Merges two cursors, taking the further position for each recipient.</summary>
+    public DeliveryCursor Merge(DeliveryCursor? other) => other is null ? this : Of(
+        Math.Max(All, other.All),
+        Late.Concat(other.Late).Select(way => way.Key).Distinct()
+            .Select(way => (way, Math.Max(HandledBy(way), other.HandledBy(way)))));
+
+    /// <inheritdoc/>
+    public override string ToString() => string.Join(
+        ' ', Late.Select(way => string.Create(CultureInfo.InvariantCulture, $"{way.Key}={way.Value}"))
+            .Prepend(All.ToString(CultureInfo.InvariantCulture)).Concat(IsLast ? [FinalFlag] : []));
+
+    /// <summary>Returns the cursor stored in a node's attribute, or null if there is none.</summary>
+    public static DeliveryCursor? Of(NodeState? node) => TextOf(node) is { } text ? Parse(text) : null;
+
+    /// <summary>Returns the unparsed cursor of a node, or null if there is none.</summary>
+    public static string? TextOf(NodeState? node) =>
+        node?.Attributes.SelectMany(set => set.Values).FirstOrDefault(pair => pair.Name == Attribute).Value;
+
+    /// <summary>Builds a cursor from the workers' positions, none of which may exceed <paramref name="all"/>.</summary>
+    public static DeliveryCursor Of(long all, IEnumerable<(string Name, long Handled)> ways) =>
+        new(all, ways.Where(way => way.Handled < all).ToValueMap(way => way.Name, way => way.Handled));
+
+    public static DeliveryCursor Parse(string text)
+    {
+        var words = text.Split(' ');
+        return new DeliveryCursor(
+            NumberOf(words[0]),
+            words.Skip(1).Select(word => word.Split('=')).Where(pair => pair.Length == 2).DistinctBy(pair => pair[0])
+                .ToValueMap(pair => pair[0], pair => NumberOf(pair[1])))
+        {
+            IsLast = words[^1] == FinalFlag,
+        };
+    }
+
+    private static long NumberOf(string text) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
+
+    /// <summary>Returns a recipient's key in the cursor: the alert ID and a short hash of the recipient.</summary>
+    public static string NameOf(Alert alert, string recipient) => recipient.Length == 0 ? $"{alert.Id}/"
+        : ($"{alert.Id}/{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(recipient)))[..8]}");
+
+    /// <summary>Returns the event number up to which the recipient with this key has been served.</summary>
+    public long HandledBy(string way) => Late.TryGetValue(way, out var own) ? own : All;
+}

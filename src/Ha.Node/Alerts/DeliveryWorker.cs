@@ -1,0 +1,142 @@
+using Ha.InformationBase.Model;
+
+namespace Ha.Node.Alerts;
+
+/// <summary>Delivers events to one recipient of one alert, one at a time and in order. Temporary failures are retried
+/// with exponential backoff until the alert's retry period has passed.</summary>
+internal sealed class DeliveryWorker
+{
+    private static readonly TimeSpan s_firstDelay = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_maxDelay = TimeSpan.FromMinutes(1);
+
+    private readonly string _recipient;
+    private readonly AlertPorts _ports;
+    private readonly DispatchTerm _term;
+    private readonly CancellationTokenSource _closed = new();
+    private readonly Lock _gate = new();
+    private volatile Alert _alert;
+    private volatile bool _isUnresponsive;
+    private long _handled;
+
+    /// <summary>Starts the worker.</summary>
+    /// <param name="alert">The alert's settings.</param>
+    /// <param name="recipient">The recipient; empty if the alert has none.</param>
+    /// <param name="handled">Delivery starts after this event number.</param>
+    /// <param name="ports">The dependencies.</param>
+    /// <param name="term">Controls when the worker may send, and records its progress.</param>
+    public DeliveryWorker(Alert alert, string recipient, long handled, AlertPorts ports, DispatchTerm term)
+    {
+        (_alert, _recipient, _handled, _ports, _term) = (alert, recipient, handled, ports, term);
+        Ended = Task.Run(RunLoop);
+    }
+
+    /// <summary>The alert's settings, replaced when the configuration changes.</summary>
+    public Alert Alert
+    {
+        get => _alert;
+        set => _alert = value;
+    }
+
+    /// <summary>The number up to which every event has been delivered, dropped or filtered out.</summary>
+    public long Handled => Volatile.Read(ref _handled);
+
+    /// <summary>The number of events in memory that are pending for this recipient.</summary>
+    public int Waiting => _ports.Backlog.Above(Handled).Count(entry => AlertChecks.IsSubscribed(_alert, entry.Event));
+
+    /// <summary>True if events are pending and the last attempt did not fail temporarily.</summary>
+    public bool IsDelivering => !_isUnresponsive && Waiting > 0;
+
+    /// <summary>Completes when the worker is closed and any delivery in progress has finished.</summary>
+    public Task Ended { get; }
+
+    /// <summary>Stops the worker from starting new deliveries.</summary>
+    public void Close() => _ = _closed.CancelAsync();
+
+    /// <summary>Marks all events up to the given number as handled.</summary>
+    public void AdvanceTo(long number)
+    {
+        lock (_gate)
+        {
+            Volatile.Write(ref _handled, Math.Max(_handled, number));
+        }
+    }
+
+    private async Task RunLoop()
+    {
+        try
+        {
+            while (true)
+            {
+                await _term.WaitUntilMaySend(_closed.Token);
+                var page = await _ports.Backlog.After(Handled, _closed.Token);
+                if (!page.IsComplete)
+                {
+                    RecordLoss("this node's history lacks events that may not have been told; see: ha events");
+                }
+
+                foreach (var entry in page.Entries)
+                {
+                    await Deliver(entry);
+                    AdvanceTo(entry.Number);
+                    _term.OnProgress();
+                }
+
+                AdvanceTo(page.Through);
+                _term.OnProgress();
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // Closed: another node takes over, or the recipient was removed.
+        }
+    }
+
+    private async Task Deliver(AlertEntry entry)
+    {
+        var began = _ports.Time.GetTimestamp();
+        for (var delay = s_firstDelay; ; delay = delay * 2 < s_maxDelay ? delay * 2 : s_maxDelay)
+        {
+            await _term.WaitUntilMaySend(_closed.Token);
+            var alert = _alert;
+            if (entry.Number <= Handled || !AlertChecks.IsSubscribed(alert, entry.Event))
+            {
+                return;
+            }
+
+            var answer = await _ports.Receiver.Send(
+                AlertNotification.Of(alert, _recipient, entry, _term.Cib), _ports.End);
+            _isUnresponsive = answer is { IsFinal: false, Error.Length: > 0 };
+            if (answer.Error.Length == 0)
+            {
+                _ports.Count(new AlertCounts(alert.Id, Delivered: 1, Lost: 0, Waiting: 0));
+                if (delay > s_firstDelay)
+                {
+                    Log("its receiver takes what waited");
+                }
+
+                return;
+            }
+
+            if (answer.IsFinal || _ports.Time.GetElapsedTime(began) + delay > alert.RetryFor)
+            {
+                RecordLoss($"{answer.Error}; it was about: {AlertText.Of(entry.Event)}");
+                return;
+            }
+
+            if (delay == s_firstDelay)
+            {
+                Log($"{answer.Error}; it is tried again for {alert.RetryFor.TotalMinutes:0.#} min");
+            }
+
+            await Task.Delay(delay, _ports.Time, _closed.Token);
+        }
+    }
+
+    private void RecordLoss(string why)
+    {
+        _ports.Count(new AlertCounts(_alert.Id, Delivered: 0, Lost: 1, Waiting: 0));
+        Log(why);
+    }
+
+    private void Log(string text) => _ports.Log($"alert {_alert.Id}: {text}");
+}

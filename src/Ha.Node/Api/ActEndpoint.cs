@@ -1,0 +1,93 @@
+using System.Globalization;
+using System.Text.Json;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.Cli;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
+using Ha.Node.Commands;
+using Microsoft.AspNetCore.Http;
+
+namespace Ha.Node.Api;
+
+/// <summary>Handles POST /v1/act: a command line that changes the cluster, sent as a JSON array such as
+/// ["move","vip","--to","beta","--dry-run"]. The CLI's own command code translates it into a change. The caller needs
+/// the matching role, and the change is refused if it would stop or move other resources without --allow or
+/// --yes.</summary>
+internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<long> now)
+{
+    /// <summary>Responds with the plan for a dry run, and otherwise with the outcome of the change.</summary>
+    public Task Run(HttpContext context) => ApiBodies.With(context, ApiLimits.MaxShortBodyBytes, Run);
+
+    private async Task Run(HttpContext context, byte[] body)
+    {
+        if (ParseArguments(body) is not { } words || !ChangeInterceptor.CanIntercept(words))
+        {
+            await ApiServer.Refuse(
+                context, StatusCodes.Status400BadRequest, ExitCode.BadData,
+                "send the words of one change in JSON, such as [\"move\",\"vip\",\"--to\",\"beta\"]; everything else: ha help");
+            return;
+        }
+
+        using var output = new StringWriter(CultureInfo.InvariantCulture);
+        using var error = new StringWriter(CultureInfo.InvariantCulture);
+        var caught = new ChangeInterceptor { Output = output, Error = error };
+        var code = await CommandTree.RunInProcess(words, caught);
+        if (caught.Wanted is not { } wanted)
+        {
+            var said = error.ToString() + output;
+            await Refuse(context, code, said.Replace("ha: ", "", StringComparison.Ordinal).Trim());
+            return;
+        }
+
+        await CheckAndPropose(context, wanted);
+    }
+
+    private async Task CheckAndPropose(HttpContext context, RequestedChange wanted)
+    {
+        var (cib, time) = (node.View.Cib, now());
+        if (wanted.Check(cib) is { } mistake)
+        {
+            await ApiServer.Refuse(context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject, mistake);
+            return;
+        }
+
+        var change = wanted.Make(time);
+        if (await changes.IsRefused(context, wanted.IsDryRun ? AccessRole.Viewer : AccessRoles.Needed(change)))
+        {
+            return;
+        }
+
+        var request = new GuardedChange(change, wanted.Allowed, wanted.IsDryRun, wanted.IsConfirmed);
+        await (ChangeGuard.Check(cib, node.View.IsActive, request, time) switch
+        {
+            GuardVerdict.Invalid invalid => Refuse(context, ExitCode.Refused, invalid.Reason),
+            GuardVerdict.DryRun dryRun => ApiServer.Write(
+                context, dryRun.Plan with { Disturbed = dryRun.Disturbed, Doubt = dryRun.WhyUnreachable },
+                ReplyJson.Default.PlanReply),
+            GuardVerdict.Disturbs { Resources: var disturbed } => Refuse(
+                context, ExitCode.Refused,
+                $"this would also stop or move {string.Join(", ", disturbed)}; add --allow {string.Join(' ', disturbed)}, or --yes"),
+            GuardVerdict.Unreachable unreachable => Refuse(
+                context, ExitCode.CannotBeReached, $"{unreachable.Reason}; to ask for it all the same: --yes"),
+            _ => changes.Propose(context, change),
+        });
+    }
+
+    private static Task Refuse(HttpContext context, int code, string text) => ApiServer.Refuse(
+        context, code == ExitCode.Usage ? StatusCodes.Status400BadRequest : StatusCodes.Status409Conflict, code, text);
+
+    private static string[]? ParseArguments(byte[] body)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(body, ReplyJson.Default.StringArray) is { } words
+                && words.All(word => word is not null) ? words : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,27 @@
+using Ha.Api;
+using Microsoft.AspNetCore.Http;
+
+namespace Ha.Node.Api;
+
+/// <summary>Limits how many responses are built and sent at once; further requests wait. Root has its own slots, so
+/// other users cannot starve resource agents.</summary>
+internal static class ConcurrencyLimiter
+{
+    private static readonly SemaphoreSlim s_ofRoot = new(ApiLimits.MaxResponsesAtOnce);
+    private static readonly SemaphoreSlim s_ofOthers = new(ApiLimits.MaxResponsesAtOnce);
+
+    /// <summary>Waits for a free slot and runs the callback in it.</summary>
+    public static async Task WithSlot(HttpContext context, Func<Task> answer)
+    {
+        var places = ApiServer.PeerOf(context) is { UserId: 0 } ? s_ofRoot : s_ofOthers;
+        await places.WaitAsync(context.RequestAborted);
+        try
+        {
+            await answer();
+        }
+        finally
+        {
+            places.Release();
+        }
+    }
+}

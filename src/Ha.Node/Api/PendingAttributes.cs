@@ -1,0 +1,111 @@
+using Ha.Actors.Replication;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
+
+namespace Ha.Node.Api;
+
+/// <summary>Buffers node attributes that agents set while this node has no quorum. Nothing can be committed then, and
+/// an agent that is stopping a service must not block. Local queries see the buffered values, which are committed once
+/// the node is in an active epoch again.</summary>
+internal sealed class PendingAttributes(INodeGateway node, ApiChanges changes)
+{
+    private readonly Lock _lock = new();
+    private ValueList<PendingChange> _pending = [];
+
+    /// <summary>True if the change must be buffered: it sets an attribute of this node, and either there is no quorum
+    /// or an older value is still buffered. In the second case, bypassing the buffer would let the older value be
+    /// committed last and win.</summary>
+    public bool ShouldBuffer(CibChange change)
+    {
+        if (change is not CibChange.SetAttribute set || set.Node != node.View.Self)
+        {
+            return false;
+        }
+
+        lock (_lock)
+        {
+            return node.View.Epoch is EpochState.Inactive { IsQuorate: false } || _pending.Any(
+                old => old.IsSameAttribute(set));
+        }
+    }
+
+    /// <summary>Returns the CIB with the buffered changes applied.</summary>
+    public Cib ApplyTo(Cib cib)
+    {
+        lock (_lock)
+        {
+            return _pending.Aggregate(cib, (changed, one) => CibChanges.Apply(changed, one.Set).Cib);
+        }
+    }
+
+    /// <summary>Buffers a change, replacing any buffered value of the same attribute.</summary>
+    public void Add(CibChange.SetAttribute set, string principal)
+    {
+        bool isFirst;
+        lock (_lock)
+        {
+            isFirst = _pending.IsEmpty;
+            var before = _pending.FirstOrDefault(old => old.IsSameAttribute(set)) is { } replaced
+                ? replaced.Before : PermanentValue(node.View.Cib, set);
+            _pending = _pending.Where(old => !old.IsSameAttribute(set)).Append(
+                new PendingChange(set, before)).ToValueList();
+        }
+
+        if (isFirst)
+        {
+            _ = Flush(principal);
+        }
+    }
+
+    // Commits the buffered changes once an epoch is active. A permanent attribute is skipped if it was changed in the
+    // meantime, because the value from the quorate partition takes precedence.
+    private async Task Flush(string principal)
+    {
+        while (true)
+        {
+            var moved = node.NextChange(default);
+            if (node.View.Epoch is not EpochState.Active)
+            {
+                await moved;
+                continue;
+            }
+
+            PendingChange next;
+            lock (_lock)
+            {
+                if (_pending.IsEmpty)
+                {
+                    return;
+                }
+
+                next = _pending[0];
+            }
+
+            if (!next.Set.IsPermanent || PermanentValue(node.View.Cib, next.Set) == next.Before)
+            {
+                var outcome = await changes.Propose(next.Set, principal, isAgent: true, default);
+                if (outcome is not ChangeOutcome.Ok && node.View.Epoch is not EpochState.Active)
+                {
+                    continue;
+                }
+            }
+
+            lock (_lock)
+            {
+                _pending = _pending.Where(one => !ReferenceEquals(one, next)).ToValueList();
+            }
+        }
+    }
+
+    private static string? PermanentValue(Cib cib, CibChange.SetAttribute set) =>
+        cib.Configuration.Nodes.FirstOrDefault(known => known.Name == set.Node)?.Attributes.Winner(set.Name);
+
+    /// <summary>A buffered change.</summary>
+    /// <param name="Set">The change that the agent requested.</param>
+    /// <param name="Before">The attribute's permanent value when it was first buffered.</param>
+    private sealed record PendingChange(CibChange.SetAttribute Set, string? Before)
+    {
+        public bool IsSameAttribute(CibChange.SetAttribute other) =>
+            Set.Name == other.Name && Set.IsPermanent == other.IsPermanent;
+    }
+}

@@ -1,0 +1,31 @@
+using Ha.Actors.Replication;
+using Ha.Policy;
+
+namespace Ha.Node.Api;
+
+/// <summary>Caches the scheduler's plan for the latest state and the current second, so that concurrent requests
+/// compute it only once.</summary>
+internal sealed class PlanCache
+{
+    private readonly Lock _gate = new();
+    private (ReplicaView View, long At, Plan Plan)? _last;
+
+    /// <summary>How long the last plan took to compute.</summary>
+    public TimeSpan LastDuration { get; private set; }
+
+    /// <summary>Returns the plan for a state at a time given in Unix seconds.</summary>
+    public Plan Of(ReplicaView view, long now)
+    {
+        lock (_gate)
+        {
+            if (_last is not { } last || !ReferenceEquals(last.View, view) || last.At != now)
+            {
+                var began = TimeProvider.System.GetTimestamp();
+                _last = last = (view, now, PolicyEngine.Plan(view.Cib, now));
+                LastDuration = TimeProvider.System.GetElapsedTime(began);
+            }
+
+            return last.Plan;
+        }
+    }
+}

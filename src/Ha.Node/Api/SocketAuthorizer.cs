@@ -1,0 +1,109 @@
+using System.Text;
+using System.Text.Json;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.InformationBase.Model;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+
+namespace Ha.Node.Api;
+
+/// <summary>Authorizes connections to the API socket by their peer credentials, before reading any data. Rejected
+/// clients receive an error message.</summary>
+/// <param name="accounts">This host's users and groups.</param>
+/// <param name="ownUserId">The daemon's user, who is always allowed.</param>
+/// <param name="log">Logs denials; may be null.</param>
+internal sealed class SocketAuthorizer(IAccounts accounts, int ownUserId, AccessLog? log = null)
+{
+    /// <summary>The key of the connection item that holds the <see cref="PeerCredentials"/>.</summary>
+    public const string PeerItem = "peer";
+
+    /// <summary>The key of the connection item that holds a function from the configuration to the client's
+    /// role.</summary>
+    public const string RoleItem = "role";
+
+    /// <summary>The key of the connection item that holds the socket path.</summary>
+    public const string SocketItem = "socket";
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<int, int> _open = [];
+
+    /// <summary>Creates an authorizer that allows root, the daemon's user and members of haclient.</summary>
+    public static SocketAuthorizer OfHost(AccessLog? log = null) =>
+        new(new FileAccounts(), PeerCredentials.OwnUserId, log);
+
+    /// <summary>Accepts a connection, or sends an error and closes it.</summary>
+    public async Task Admit(ConnectionContext connection, ConnectionDelegate next)
+    {
+        var socket = connection.Features.Get<IConnectionSocketFeature>()?.Socket;
+        var peer = socket is null ? null : PeerCredentials.Of(socket);
+        if (peer is null || !peer.MayUse(ownUserId, accounts))
+        {
+            await Refuse(connection, peer, 403, "Forbidden", ExitCode.NotPermitted,
+                $"{peer?.Principal(accounts) ?? "nobody known"} may not use this node: "
+                + $"be root or a member of the group {PeerCredentials.ClientGroup}");
+            return;
+        }
+
+        if (!Enter(peer.UserId))
+        {
+            await Refuse(connection, peer, 503, "Service Unavailable", ExitCode.Unreachable,
+                $"{peer.Principal(accounts)} has {ApiLimits.MaxConnectionsOfUser} connections open already; "
+                + "close some, and try again");
+            return;
+        }
+
+        try
+        {
+            connection.Items["principal"] = peer.Principal(accounts);
+            connection.Items[PeerItem] = peer;
+            connection.Items[SocketItem] = connection.LocalEndPoint?.ToString();
+            connection.Items[RoleItem] = (Configuration configuration) =>
+                AccessRoles.Of(configuration, peer, ownUserId, accounts);
+            await next(connection);
+        }
+        finally
+        {
+            Leave(peer.UserId);
+        }
+    }
+
+    private bool Enter(int userId)
+    {
+        lock (_gate)
+        {
+            var open = _open.GetValueOrDefault(userId);
+            if (open >= ApiLimits.MaxConnectionsOfUser && userId != 0)
+            {
+                return false;
+            }
+
+            _open[userId] = open + 1;
+            return true;
+        }
+    }
+
+    private void Leave(int userId)
+    {
+        lock (_gate)
+        {
+            if (--_open[userId] == 0)
+            {
+                _open.Remove(userId);
+            }
+        }
+    }
+
+    private async Task Refuse(
+        ConnectionContext connection, PeerCredentials? peer, int status, string word, int code, string text)
+    {
+        log?.Refused($"{peer?.UserId}", $"refused process {peer?.ProcessId} of user {peer?.UserId}: {text}");
+        var body = JsonSerializer.SerializeToUtf8Bytes(
+            new ErrorReply { Code = code, Text = text }, ReplyJson.Default.ErrorReply);
+        var head = $"HTTP/1.1 {status} {word}\r\nContent-Type: application/json\r\nConnection: close\r\n"
+            + $"Content-Length: {body.Length}\r\n\r\n";
+        await connection.Transport.Output.WriteAsync(Encoding.ASCII.GetBytes(head));
+        await connection.Transport.Output.WriteAsync(body);
+        await connection.Transport.Output.CompleteAsync();
+    }
+}

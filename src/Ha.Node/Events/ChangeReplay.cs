@@ -1,0 +1,63 @@
+using Ha.Actors.Replication;
+using Ha.History;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
+
+namespace Ha.Node.Events;
+
+/// <summary>Rebuilds the CIB by replaying the history's changes on top of a snapshot.</summary>
+internal sealed class ChangeReplay
+{
+    private long _next;
+
+    /// <summary>The CIB after the last applied step; null before the first snapshot.</summary>
+    public Cib? Cib { get; private set; }
+
+    /// <summary>The error if a step could not be decoded; otherwise empty.</summary>
+    public string Error { get; private set; } = "";
+
+    /// <summary>True if the step is the change that directly follows the last applied step.</summary>
+    public bool IsNext(PastStep step) => Cib is not null && !step.IsWhole && step.Number == _next;
+
+    /// <summary>Applies a step: any snapshot, or a change that directly follows the last applied step.</summary>
+    /// <returns>The applied change; null for a snapshot or a step that was skipped.</returns>
+    public CommittedChange? Play(PastStep step)
+    {
+        try
+        {
+            return step.IsWhole ? LoadSnapshot(step) : IsNext(step) ? ApplyChange(step) : null;
+        }
+        catch (InvalidDataException e)
+        {
+            Error = $"the history is damaged: {e.Message}";
+            return null;
+        }
+    }
+
+    private CommittedChange? LoadSnapshot(PastStep step)
+    {
+        if (CibCodec.TryDecode(HistoryCompression.Decompress(step.Content), out Cib? whole, out var error))
+        {
+            (Cib, _next) = (whole, (step.Number + 1) / 2 * 2);
+        }
+        else
+        {
+            Error = $"the state of that time cannot be read: {error}";
+        }
+
+        return null;
+    }
+
+    private CommittedChange? ApplyChange(PastStep step)
+    {
+        if (!CibCodec.TryDecode(HistoryCompression.Decompress(step.Content), out CibChange? change, out var error))
+        {
+            Error = $"a change of that time cannot be read: {error}";
+            return null;
+        }
+
+        (Cib, var refusal) = CibChanges.Apply(Cib!, change!);
+        _next += 2;
+        return new CommittedChange(0, step.Number / 2, "", "", change!, refusal);
+    }
+}

@@ -1,0 +1,61 @@
+using Ha.Actors.Replication;
+using Ha.Api;
+using Ha.History;
+
+namespace Ha.Node.Events;
+
+/// <summary>Finds the gaps in a node's history and the peers that may be able to fill them.</summary>
+internal static class HistoryBackfill
+{
+    /// <summary>Returns the ranges of changes and events that are missing because the node was offline or could not
+    /// write for a long time.</summary>
+    /// <param name="last">The number of the last stored step.</param>
+    /// <param name="steps">The new steps.</param>
+    public static IEnumerable<HistoryGap> GapsInSteps(long last, IReadOnlyList<HistoryItem> steps)
+    {
+        var known = last / 2;
+        foreach (var step in steps.OfType<PastStep>())
+        {
+            // A snapshot follows the change with the same log index, and that change may be missing too.
+            var next = (step.Number / 2) + (step.IsWhole ? 1 : 0);
+            if (next > known + 1)
+            {
+                yield return new HistoryGap(HistoryStreams.Steps, known * 2, next * 2, []);
+                const long Each = EventLog.NumbersPerChange;
+                yield return new HistoryGap(HistoryStreams.Events, ((known + 1) * Each) - 1, next * Each, []);
+            }
+
+            known = Math.Max(known, step.Number / 2);
+        }
+    }
+
+    /// <summary>Returns the ranges of revisions that were applied while the node was offline. The latest of them is
+    /// included, because the node has its content but not its author.</summary>
+    /// <param name="last">The number of the last stored revision.</param>
+    /// <param name="revisions">The new revisions.</param>
+    public static IEnumerable<HistoryGap> GapsInRevisions(long last, IReadOnlyList<HistoryItem> revisions)
+    {
+        foreach (var revision in revisions.OfType<PastRevision>())
+        {
+            var isStrange = revision is { Who: "", From: "" };
+            if (revision.Number > last + 1 || isStrange)
+            {
+                yield return new HistoryGap(
+                    HistoryStreams.Revisions, last, revision.Number + (isStrange ? 1 : 0), []);
+            }
+
+            last = revision.Number;
+        }
+    }
+
+    /// <summary>Returns the other nodes and which of them are available. None counts as available while any member runs
+    /// the first release, which does not support direct messages.</summary>
+    public static HistoryPeers PeersOf(ReplicaView view)
+    {
+        var all = view.Cib.Configuration.Nodes.Select(node => node.Name).Where(name => name != view.Self).ToList();
+        return new HistoryPeers(
+            view.Epoch is EpochState.Active active && NodeBuild.OfFirstRelease(view.Cib) is null
+                ? [.. all.Where(active.Members.Contains)] : [],
+            all);
+    }
+}

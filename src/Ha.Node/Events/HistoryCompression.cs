@@ -1,0 +1,31 @@
+using System.IO.Compression;
+
+namespace Ha.Node.Events;
+
+/// <summary>Brotli compression for the CIB snapshots and changes in the history, which are highly repetitive.</summary>
+internal static class HistoryCompression
+{
+    public static byte[] Compress(byte[] content)
+    {
+        using var bytes = new MemoryStream();
+        using (var packed = new BrotliStream(bytes, CompressionLevel.Fastest))
+        {
+            packed.Write(content);
+        }
+
+        return bytes.ToArray();
+    }
+
+    /// <summary>Decompresses stored content.</summary>
+    /// <exception cref="InvalidDataException">The data is corrupt.</exception>
+    public static byte[] Decompress(byte[] packed)
+    {
+        using var content = new MemoryStream();
+        using (var stream = new BrotliStream(new MemoryStream(packed), CompressionMode.Decompress))
+        {
+            stream.CopyTo(content);
+        }
+
+        return content.ToArray();
+    }
+}

@@ -1,0 +1,67 @@
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
+
+namespace Ha.Node.Events;
+
+/// <summary>Derives node join and loss events by comparing the members of consecutive epochs.</summary>
+internal sealed class MembershipEvents
+{
+    private readonly HashSet<string> _left = new(StringComparer.Ordinal);
+
+    // The members of the last epoch, sorted so that all nodes produce events in the same order. Null until an epoch is
+    // known.
+    private List<string>? _members;
+
+    // The log index of the last processed change.
+    private long _index = -1;
+
+    /// <summary>Prepares for a batch of changes. If there is a gap since the previous batch, the members are rebuilt
+    /// from the status before the changes.</summary>
+    public void Begin(Status before, ValueList<CommittedChange> changes)
+    {
+        if (changes.IsEmpty)
+        {
+            return;
+        }
+
+        if (changes[0].Index != _index + 1)
+        {
+            // A host whose daemon has exited is still an engine member but is in no epoch. A joining host looks the
+            // same until it has reported to the coordinator.
+            var hosts = before.Nodes.Where(node => node.IsMember == true).ToList();
+            var isSettled = hosts.Any(node => node.IsProcessUp == true);
+            var members = hosts.Where(node => !isSettled || node.Join != "pending").ToList();
+            _members = hosts.Count == 0 ? null : [.. members.Select(node => node.Name).Order(StringComparer.Ordinal)];
+
+            // These nodes have shut down cleanly, but no epoch without them has started yet.
+            _left.Clear();
+            _left.UnionWith(members.Where(node => node.Expected == "down").Select(node => node.Name));
+        }
+
+        _index = changes[changes.Count - 1].Index;
+    }
+
+    /// <summary>Returns the membership events of a change, each as a node and a description.</summary>
+    public IReadOnlyList<(string Node, string Text)> Of(CibChange change)
+    {
+        if (change is CibChange.LeaveNode leave)
+        {
+            _left.Add(leave.Node);
+        }
+
+        if (change is not CibChange.StartEpoch start)
+        {
+            return [];
+        }
+
+        List<string> now = [.. start.Members.Select(member => member.Node).Order(StringComparer.Ordinal)];
+        var before = _members ?? now;
+        var gone = before.Except(now, StringComparer.Ordinal).Where(node => !_left.Contains(node)).Select(node =>
+            (node, start.Ring.Contains(node) ? $"the program on {node} ended; what runs there goes on" : $"{node} was lost"));
+        var came = now.Except(before, StringComparer.Ordinal).Select(node => (node, $"{node} joined"));
+        IReadOnlyList<(string Node, string Text)> news = [.. gone, .. came];
+        _members = now;
+        _left.Clear();
+        return news;
+    }
+}

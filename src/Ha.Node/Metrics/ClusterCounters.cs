@@ -1,0 +1,253 @@
+using System.Diagnostics.Metrics;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
+using Ha.Node.Events;
+
+namespace Ha.Node.Metrics;
+
+/// <summary>Counters and histograms of the changes committed while this daemon is in an epoch. Older changes, replayed
+/// at startup or on rejoining, are skipped because other nodes counted them.</summary>
+/// <param name="incarnation">This daemon's incarnation ID.</param>
+/// <param name="meter">Receives the duration histograms.</param>
+internal sealed class ClusterCounters(string incarnation, Meter meter)
+{
+    private const string Admin = "admin";
+    private const string NodeLost = "node-lost";
+    private const string Failure = "failure";
+
+    /// <summary>The values of the cause label of a move: an administrator's request, a lost node, a resource failure,
+    /// or a better placement.</summary>
+    public static readonly string[] Causes = [Admin, NodeLost, Failure, "placement"];
+
+    private static readonly InstrumentAdvice<double> s_buckets = new()
+    {
+        HistogramBucketBoundaries = [0.01, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 120, 300, 900],
+    };
+
+    // How long an operation's timeout ratio is reported. It must expire, because a fix shows only when the operation
+    // next runs.
+    private static readonly TimeSpan s_ratioRetention = TimeSpan.FromDays(1);
+
+    private readonly Lock _gate = new();
+    private readonly Histogram<double> _operationTimes = Timer(meter, ClusterMetrics.OperationDuration);
+    private readonly Histogram<double> _transitionTimes = Timer(meter, ClusterMetrics.TransitionDuration);
+    private readonly Histogram<double> _fencingTimes = Timer(meter, ClusterMetrics.FencingDuration);
+    private readonly Dictionary<(string Resource, string Node, string Operation, string Result), long> _operations = [];
+    private readonly Dictionary<string, long> _failures = new(StringComparer.Ordinal);
+    private readonly Dictionary<(string Resource, string Cause), long> _moves = [];
+    private readonly Dictionary<(string Target, string Result), long> _fencings = [];
+    private readonly Dictionary<string, long> _transitions = new(StringComparer.Ordinal) { ["ok"] = 0, ["failed"] = 0 };
+    private readonly Dictionary<string, TimeSpan> _timeouts = new(StringComparer.Ordinal);
+    private readonly Dictionary<(string Resource, string Operation), (double Ratio, DateTimeOffset At)> _ratios = [];
+    private readonly DowntimeTracker _downtime = new();
+
+    // The current transition: its ID, the times of its first and latest activity, and whether any operation failed.
+    private (string Id, DateTimeOffset From, DateTimeOffset To, bool HasFailed)? _transition;
+
+    // The cause of the current transition, and the latest event that may cause the next one.
+    private string _cause = Causes[^1];
+    private string? _trigger;
+
+    // True while the changes belong to an epoch of which this daemon is a member.
+    private bool _isOwnEpoch;
+
+    // True while the node is in an active epoch and so receives every change.
+    private bool _isFollowing;
+
+    /// <summary>Updates the counters from committed changes.</summary>
+    /// <param name="view">The state after the changes.</param>
+    /// <param name="changes">The changes, in log order.</param>
+    /// <param name="now">The current wall-clock time.</param>
+    public void OnCommitted(ReplicaView view, ValueList<CommittedChange> changes, DateTimeOffset now)
+    {
+        lock (_gate)
+        {
+            if (!view.IsActive)
+            {
+                _isFollowing = false;
+                _downtime.Pause(now);
+                return;
+            }
+
+            _downtime.UpdateConfiguration(view.Cib.Configuration, now);
+            foreach (var committed in changes.Where(committed => committed.Refusal.Length == 0))
+            {
+                _isOwnEpoch = committed.Change is CibChange.StartEpoch start
+                    ? EventOrigin.IsIn(start, incarnation) : _isOwnEpoch;
+                if (_isOwnEpoch)
+                {
+                    Count(committed.Change, view.Cib.Status, now);
+                }
+
+                if (_downtime.Apply(committed.Change) is { } moved && _isOwnEpoch)
+                {
+                    Add(_moves, (moved, _cause));
+                }
+            }
+
+            if (!_isFollowing)
+            {
+                _isFollowing = true;
+                _downtime.Begin(view.Cib.Status, now);
+            }
+
+            _downtime.UpdateDowntime(now);
+        }
+    }
+
+    /// <summary>Adds the counters to a snapshot.</summary>
+    /// <param name="board">The snapshot.</param>
+    /// <param name="cib">The current CIB. Configured objects are reported even at zero, and removed ones are
+    /// omitted.</param>
+    /// <param name="isSettled">True if the cluster is idle, which ends the current transition.</param>
+    /// <param name="now">The current wall-clock time.</param>
+    public void AddTo(MetricsSnapshot board, Cib cib, bool isSettled, DateTimeOffset now)
+    {
+        lock (_gate)
+        {
+            if (isSettled)
+            {
+                EndTransition();
+            }
+
+            AddResources(board, now);
+
+            foreach (var node in cib.Configuration.Nodes.Where(node => node.Kind == NodeKind.Member))
+            {
+                foreach (var result in (string[])["ok", "failed"])
+                {
+                    board.Add(
+                        ClusterMetrics.Fencing, _fencings.GetValueOrDefault((node.Name, result)), ("target", node.Name), ("result", result));
+                }
+            }
+
+            foreach (var (result, count) in _transitions)
+            {
+                board.Add(ClusterMetrics.Transitions, count, ("result", result));
+            }
+        }
+    }
+
+    private void AddResources(MetricsSnapshot board, DateTimeOffset now)
+    {
+        foreach (var resource in _downtime.Resources)
+        {
+            board.Add(ClusterMetrics.Failures, _failures.GetValueOrDefault(resource), ("resource", resource));
+            board.Add(ClusterMetrics.Unavailable, _downtime.DowntimeOf(resource, now).TotalSeconds, ("resource", resource));
+        }
+
+        foreach (var resource in _downtime.Movable)
+        {
+            foreach (var cause in Causes)
+            {
+                board.Add(
+                    ClusterMetrics.Moves, _moves.GetValueOrDefault((resource, cause)), ("resource", resource), ("cause", cause));
+            }
+        }
+
+        foreach (var (key, count) in _operations.Where(pair => _downtime.IsKnown(pair.Key.Resource)))
+        {
+            board.Add(
+                ClusterMetrics.Operations, count, ("resource", key.Resource), ("node", key.Node), ("op", key.Operation),
+                ("result", key.Result));
+        }
+
+        foreach (var (key, last) in _ratios.Where(pair =>
+            now - pair.Value.At < s_ratioRetention && _downtime.IsKnown(pair.Key.Resource)))
+        {
+            board.Add(ClusterMetrics.TimeoutRatio, last.Ratio, ("resource", key.Resource), ("op", key.Operation));
+        }
+    }
+
+    private static Histogram<double> Timer(Meter meter, Metric metric) =>
+        meter.CreateHistogram(metric.Name, metric.Unit, metric.Help, tags: null, s_buckets);
+
+    private static void Add<TKey>(Dictionary<TKey, long> counts, TKey key) where TKey : notnull =>
+        counts[key] = counts.GetValueOrDefault(key) + 1;
+
+    private void Count(CibChange change, Status status, DateTimeOffset at)
+    {
+        switch (change)
+        {
+            case CibChange.RequestMove or CibChange.SetConfiguration or CibChange.SetMeta or CibChange.Cleanup
+                or CibChange.SetAttribute { IsPermanent: true, Name: "standby" or "maintenance" } or CibChange.LeaveNode:
+                _trigger = Admin;
+                break;
+            case CibChange.StartEpoch start when _downtime.LosesActiveNode(start):
+                _trigger = NodeLost;
+                break;
+            case CibChange.RecordIntent intent:
+                Begin(intent, at);
+                break;
+            case CibChange.RecordResult result:
+                Count(result, at);
+                break;
+            case CibChange.RecordFencing { State: not FencingState.Pending } done:
+                Count(done, status);
+                break;
+        }
+    }
+
+    private void Begin(CibChange.RecordIntent intent, DateTimeOffset at)
+    {
+        if (_transition?.Id != intent.TransitionId)
+        {
+            EndTransition();
+            _transition = (intent.TransitionId, at, at, false);
+            _cause = Causes[^1];
+        }
+
+        (_cause, _trigger) = (_trigger ?? _cause, null);
+        foreach (var operation in intent.Operations.Where(operation =>
+            operation.Entry.Interval == TimeSpan.Zero && operation.Timeout > TimeSpan.Zero))
+        {
+            _timeouts[operation.Id] = operation.Timeout;
+        }
+    }
+
+    private void EndTransition()
+    {
+        if (_transition is { } last)
+        {
+            Add(_transitions, last.HasFailed ? "failed" : "ok");
+            _transitionTimes.Record((last.To - last.From).TotalSeconds);
+            // Drop the entries of operations on lost nodes, which never report a result.
+            _timeouts.Clear();
+            _transition = null;
+        }
+    }
+
+    private void Count(CibChange.RecordResult result, DateTimeOffset at)
+    {
+        var (entry, resource) = (result.Entry, InstanceId.ResourceOf(result.ResourceId));
+        var took = TimeSpan.FromMilliseconds(entry.ExecTimeMs);
+        var outcome = result.Failure is null ? "ok" : entry.Status == OperationStatus.Timeout ? "timeout" : "failed";
+        Add(_operations, (resource, result.Node, entry.Operation, outcome));
+        _operationTimes.Record(took.TotalSeconds, new("op", entry.Operation), new("result", outcome));
+        if (_timeouts.Remove(entry.TransitionKey, out var timeout))
+        {
+            _ratios[(resource, entry.Operation)] = (took / timeout, at);
+        }
+
+        if (result.Failure is not null)
+        {
+            Add(_failures, resource);
+            _trigger = Failure;
+        }
+
+        if (_transition is { } transition)
+        {
+            _transition = transition with { To = at, HasFailed = transition.HasFailed || result.Failure is not null };
+        }
+    }
+
+    private void Count(CibChange.RecordFencing done, Status status)
+    {
+        if (status.Fencing.FirstOrDefault(record => record.Id == done.RequestId) is { } record
+            && record.Error != FencingRecord.JoinedAgain)
+        {
+            Add(_fencings, (record.Target, done.State == FencingState.Succeeded ? "ok" : "failed"));
+            _fencingTimes.Record(Math.Max(0, done.At - record.RequestedAt));
+        }
+    }
+}

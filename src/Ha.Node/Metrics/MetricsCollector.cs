@@ -1,0 +1,201 @@
+using System.Diagnostics;
+using Ha.Actors.Replication;
+using Ha.Api;
+using Ha.Api.Views;
+using Ha.History;
+using Ha.InformationBase.Model;
+using Ha.Node.Alerts;
+using Ha.Node.Api;
+using Ha.Node.Events;
+using Ha.Node.Settings;
+using Ha.Node.Web;
+
+namespace Ha.Node.Metrics;
+
+/// <summary>Collects the node's metrics on demand. The Prometheus text is cached for one second, so frequent scrapes
+/// cost little.</summary>
+internal sealed class MetricsCollector : IAsyncDisposable
+{
+    /// <summary>The name of the alternative format, which uses the metric names of Pacemaker's ha_cluster_exporter so
+    /// that existing dashboards work.</summary>
+    public const string ExporterFormat = "ha_cluster_exporter";
+
+    private static readonly TimeSpan s_cacheLifetime = TimeSpan.FromSeconds(1);
+
+    private readonly INodeGateway _node;
+    private readonly PlanCache _plans;
+    private readonly TimeProvider _time;
+    private readonly RouterReadings _routers;
+    private readonly MetricMeter _exporter = new("ha_cluster", ExporterSamples.All);
+    private readonly ClusterCounters _tally;
+    private readonly CachedText _ownPage;
+    private readonly CachedText _exporterPage;
+    private readonly SemaphoreSlim _collectLock = new(1, 1);
+    private readonly List<IAsyncDisposable> _outputs = [];
+    private (long Revision, DateTimeOffset At)? _configured;
+
+    /// <summary>Creates the collector.</summary>
+    /// <param name="incarnation">This daemon's incarnation ID.</param>
+    /// <param name="node">The node.</param>
+    /// <param name="plans">The shared plan cache.</param>
+    /// <param name="time">The clock.</param>
+    /// <param name="routers">Reads the counters of the local virtual routers.</param>
+    public MetricsCollector(
+        string incarnation, INodeGateway node, PlanCache plans, TimeProvider time, RouterReadings routers)
+    {
+        (_node, _plans, _time, _routers) = (node, plans, time, routers);
+        _tally = new ClusterCounters(incarnation, Meter.Meter);
+        _ownPage = new CachedText(new PrometheusText(Meter, namesCluster: true));
+        _exporterPage = new CachedText(new PrometheusText(_exporter, namesCluster: false));
+    }
+
+    /// <summary>The meter that exporters subscribe to.</summary>
+    public MetricMeter Meter { get; } = new(ClusterMetrics.MeterName, ClusterMetrics.All);
+
+    /// <summary>The cluster name; empty if none is set.</summary>
+    public string ClusterName => _node.View.Cib.Configuration.ClusterName;
+
+    /// <summary>Creates a node's collector, or returns null if metrics are disabled.</summary>
+    public static MetricsCollector? Of(
+        NodeSettings settings, string incarnation, INodeGateway node, PlanCache plans,
+        Func<IReadOnlyList<AlertCounts>> alerts) => settings.Metrics.IsOn
+            ? new MetricsCollector(incarnation, node, plans, TimeProvider.System, RouterReadings.Of(settings.Socket))
+            {
+                Alerts = alerts,
+            }
+            : null;
+
+    /// <summary>Supplies the alert delivery counters.</summary>
+    public Func<IReadOnlyList<AlertCounts>> Alerts { get; init; } = static () => [];
+
+    /// <summary>Updates the counters from committed changes.</summary>
+    public void OnCommitted(ReplicaView view, ValueList<CommittedChange> changes) =>
+        _tally.OnCommitted(view, changes, _time.GetUtcNow());
+
+    /// <summary>Returns the metrics in Prometheus text format.</summary>
+    /// <param name="format">Empty for ha's own metric names, or <see cref="ExporterFormat"/>.</param>
+    /// <param name="cancel">Cancels the request.</param>
+    public Task<byte[]> Text(string format, CancellationToken cancel) => WithLock(
+        async () =>
+        {
+            var page = format == ExporterFormat ? _exporterPage : _ownPage;
+            if (page.Bytes.Length == 0 || _time.GetElapsedTime(page.MadeAt) >= s_cacheLifetime)
+            {
+                var board = page == _ownPage ? await Measure(cancel) : ExporterSamples.Of(
+                    _node.View, _plans.Of(_node.View, Seconds), await ConfiguredAt(cancel));
+                page.Bytes = await page.Text.Of(board, ClusterName);
+                page.MadeAt = _time.GetTimestamp();
+            }
+
+            return page.Bytes;
+        },
+        cancel);
+
+    /// <summary>Collects a new snapshot, bypassing the cache.</summary>
+    public Task<MetricsSnapshot> Collect(CancellationToken cancel) => WithLock(() => Measure(cancel), cancel);
+
+    /// <summary>Starts the scrape endpoint and the OTLP push, as far as they are configured.</summary>
+    /// <param name="settings">The metrics settings.</param>
+    /// <param name="certificate">The certificate, used if TLS is enabled.</param>
+    /// <param name="log">Logs a message; the flag is true for a warning.</param>
+    public void Open(MetricsSettings settings, WebCertificate certificate, Action<bool, string> log)
+    {
+        if (settings.Listen is not null)
+        {
+            _outputs.Add(new MetricsServer(
+                settings, this, settings.IsEncrypted ? certificate : null, _time, log));
+        }
+
+        if (settings.Collector is not null)
+        {
+            _outputs.Add(new MetricsPush(settings, this, _node.View.Self, _time, log));
+        }
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var way in _outputs)
+        {
+            await way.DisposeAsync();
+        }
+
+        _ownPage.Text.Dispose();
+        _exporterPage.Text.Dispose();
+        Meter.Dispose();
+        _exporter.Dispose();
+        _routers.Dispose();
+    }
+
+    private long Seconds => _time.GetUtcNow().ToUnixTimeSeconds();
+
+    private async Task<T> WithLock<T>(Func<Task<T>> work, CancellationToken cancel)
+    {
+        await _collectLock.WaitAsync(cancel);
+        try
+        {
+            return await work();
+        }
+        finally
+        {
+            _collectLock.Release();
+        }
+    }
+
+    private async Task<MetricsSnapshot> Measure(CancellationToken cancel)
+    {
+        var board = new MetricsSnapshot();
+        var (view, now) = (_node.View, _time.GetUtcNow());
+        var plan = _plans.Of(view, Seconds);
+        ClusterSamples.AddTo(board, view, plan, StatusView.Of(view, plan, Seconds));
+        board.Add(ClusterMetrics.SchedulerDuration, _plans.LastDuration.TotalSeconds);
+        if (view.IsActive)
+        {
+            _tally.AddTo(board, view.Cib, plan.IsSettled, now);
+            if (await ConfiguredAt(cancel) is { } at)
+            {
+                board.Add(ClusterMetrics.ConfigurationChanged, at.ToUnixTimeSeconds());
+            }
+        }
+
+        foreach (var alert in Alerts())
+        {
+            (string, string) id = ("alert", alert.Alert), by = ("node", view.Self);
+            board.Add(ClusterMetrics.Alerts, alert.Delivered, id, by, ("result", "told"));
+            board.Add(ClusterMetrics.Alerts, alert.Lost, id, by, ("result", "lost"));
+            board.Add(ClusterMetrics.AlertsWaiting, alert.Waiting, id, by);
+        }
+
+        await _routers.AddTo(board, view.Self, cancel);
+        board.Add(ClusterMetrics.Build, 1, ("node", view.Self), ("version", NodeBuild.Version));
+        using var program = Process.GetCurrentProcess();
+        board.Add(ClusterMetrics.Memory, program.WorkingSet64, ("node", view.Self));
+        board.Add(ClusterMetrics.Processor, program.TotalProcessorTime.TotalSeconds, ("node", view.Self));
+        board.Add(ClusterMetrics.Pauses, GC.GetTotalPauseDuration().TotalSeconds, ("node", view.Self));
+        return board;
+    }
+
+    // Returns when the current revision was applied. It comes from the history, because that may predate this daemon
+    // run.
+    private async Task<DateTimeOffset?> ConfiguredAt(CancellationToken cancel)
+    {
+        var revision = _node.View.Cib.Revision;
+        if (revision > 0 && _configured?.Revision != revision)
+        {
+            var found = await _node.QueryHistory(
+                HistoryStreams.Revisions, new HistoryQuery { Max = 1, Above = revision - 1 }, cancel);
+            _configured = found.Items is [var last] ? (revision, last.At) : null;
+        }
+
+        return _configured?.At;
+    }
+
+    private sealed class CachedText(PrometheusText text)
+    {
+        public PrometheusText Text { get; } = text;
+
+        public byte[] Bytes { get; set; } = [];
+
+        public long MadeAt { get; set; }
+    }
+}

@@ -1,0 +1,47 @@
+using System.Buffers.Text;
+using System.Security.Cryptography;
+using System.Text;
+using Ha.Node.Api;
+using Microsoft.AspNetCore.Http;
+
+namespace Ha.Node.Web;
+
+/// <summary>Authenticates a browser with the short-lived, single-use URL that <c>ha web</c> prints. The daemon decides
+/// the permissions, based on the user who runs <c>ha web</c>.</summary>
+/// <param name="time">The clock.</param>
+internal sealed class OneTimeLinkAuth(TimeProvider time) : IWebAuthenticator
+{
+    private readonly long _madeAt = time.GetTimestamp();
+    private string? _key = Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(24));
+
+    /// <summary>The loopback port on which the web UI listens.</summary>
+    public int Port { get; set; }
+
+    /// <summary>The complete sign-in URL, including the key.</summary>
+    public string Address => $"http://127.0.0.1:{Port}/#key={_key}";
+
+    /// <inheritdoc/>
+    public string Cookie => $"ha-{Port}";
+
+    /// <inheritdoc/>
+    public string Help => "this address is used up; for another one, type: ha web";
+
+    /// <inheritdoc/>
+    public string? CheckHost(HostString host) => host.Host is "127.0.0.1" or "localhost" or "[::1]"
+        ? null
+        : "this page answers to 127.0.0.1 and localhost alone";
+
+    /// <inheritdoc/>
+    public WebUser? Authenticate(string credential)
+    {
+        var key = Volatile.Read(ref _key);
+        return key is not null && time.GetElapsedTime(_madeAt) <= WebLimits.KeyTimeout
+            && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(credential), Encoding.UTF8.GetBytes(key))
+            && Interlocked.CompareExchange(ref _key, null, key) == key
+            ? new WebUser("", AccessRole.None, "")
+            : null;
+    }
+
+    /// <inheritdoc/>
+    public bool IsStillAuthorized(WebUser guest) => true;
+}

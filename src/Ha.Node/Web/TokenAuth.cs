@@ -1,0 +1,45 @@
+using Microsoft.AspNetCore.Http;
+
+namespace Ha.Node.Web;
+
+/// <summary>Authenticates web UI users with this host's access tokens. A session ends when its token expires or is
+/// removed.</summary>
+/// <param name="tokens">The token store.</param>
+/// <param name="time">The clock.</param>
+/// <param name="warn">Called if the token file cannot be read.</param>
+internal sealed class TokenAuth(WebTokenStore tokens, TimeProvider time, Action<string> warn) : IWebAuthenticator
+{
+    /// <inheritdoc/>
+    // Browsers accept a cookie with the __Host- prefix only over TLS, and bind it to this exact host.
+    public string Cookie => "__Host-ha";
+
+    /// <inheritdoc/>
+    public string Help => "this needs a token of this host; its root can make one: ha token add NAME --role viewer";
+
+    /// <inheritdoc/>
+    // Accept any Host header: a host can have many names, and the browser checks the name against the certificate.
+    public string? CheckHost(HostString host) => null;
+
+    /// <inheritdoc/>
+    public WebUser? Authenticate(string credential) =>
+        TryFind(() => tokens.Find(credential, time.GetUtcNow())) is { } token
+        ? new WebUser($"token {token.Name}", token.Role, token.Hash)
+        : null;
+
+    /// <inheritdoc/>
+    public bool IsStillAuthorized(WebUser guest) =>
+        TryFind(() => tokens.FindByHash(guest.TokenHash, time.GetUtcNow())) is { } token && token.Role == guest.Role;
+
+    private WebToken? TryFind(Func<WebToken?> find)
+    {
+        try
+        {
+            return find();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            warn($"nobody can sign in to the page: {e.Message}");
+            return null;
+        }
+    }
+}

@@ -1,0 +1,202 @@
+using System.Globalization;
+using System.Text;
+using Ha.Api;
+using Ha.InformationBase.Model;
+using Ha.Node.Api;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Ha.Node.Web;
+
+/// <summary>The middleware that guards the web UI. It serves the static files, signs browsers in and out, and passes
+/// only authenticated same-origin requests on to the API.</summary>
+/// <param name="authenticator">Authenticates users.</param>
+/// <param name="time">The clock.</param>
+/// <param name="log">Records failed sign-in attempts.</param>
+internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimeProvider time, AccessLog log)
+{
+    /// <summary>The custom header that protects against CSRF. Another origin can send it only after a CORS preflight,
+    /// which this server never approves.</summary>
+    public const string CsrfHeader = "X-Ha-Page";
+
+    private const string SessionPath = "/session";
+
+    // The Content Security Policy: same-origin resources only, no inline scripts or styles, and no strings assigned as
+    // HTML (Trusted Types).
+    private const string Policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
+        + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
+
+    // The API paths that the web UI needs. The paths used by agents and other daemons are available only on the local
+    // socket.
+    private static readonly string[] s_allowedPaths =
+    [
+        "/v1/status", "/v1/why/", "/v1/events", "/v1/settled", "/v1/access", "/v1/act", "/v1/configuration", "/v1/revisions",
+        "/v1/rehearsal",
+    ];
+
+    private readonly WebSessions _sessions = new(time);
+    private readonly SemaphoreSlim _failedSignIns = new(WebLimits.MaxWrongTokensAtOnce);
+
+    /// <summary>Handles a request, or passes it on to the API if it is authorized.</summary>
+    public async Task Invoke(HttpContext context, RequestDelegate next)
+    {
+        var (request, path) = (context.Request, context.Request.Path.Value ?? "/");
+        AddSecurityHeaders(context.Response.Headers);
+        if (authenticator.CheckHost(request.Host) is { } stray)
+        {
+            await ApiServer.Refuse(context, StatusCodes.Status421MisdirectedRequest, ExitCode.NotPermitted, stray);
+        }
+        else if ((HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method))
+            && WebFiles.Find(path) is { } file)
+        {
+            await WebFiles.Answer(context, file);
+        }
+        else if (!IsFromPage(request))
+        {
+            await ApiServer.Refuse(
+                context, StatusCodes.Status403Forbidden, ExitCode.NotPermitted,
+                $"only the page itself may ask here; programs use the Unix socket, and send {CsrfHeader}: 1 if they must");
+        }
+        else if (path == SessionPath)
+        {
+            await Session(context);
+        }
+        else if (!s_allowedPaths.Any(open => path == open || path.StartsWith(open.TrimEnd('/') + "/", StringComparison.Ordinal)))
+        {
+            await ApiServer.Refuse(
+                context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,
+                $"there is no {UserText.Printable(path)} here; there are: {string.Join(", ", s_allowedPaths)}");
+        }
+        else
+        {
+            await Enter(context, next);
+        }
+    }
+
+    private static void AddSecurityHeaders(IHeaderDictionary headers)
+    {
+        headers.ContentSecurityPolicy = Policy;
+        headers.XContentTypeOptions = "nosniff";
+        headers["Referrer-Policy"] = "no-referrer";
+        headers["Cross-Origin-Opener-Policy"] = "same-origin";
+        headers["Cross-Origin-Resource-Policy"] = "same-origin";
+        headers.CacheControl = "no-store";
+    }
+
+    private static bool IsFromPage(HttpRequest request) =>
+        request.Headers[CsrfHeader] == "1"
+        && (request.Headers.Origin.Count == 0 || request.Headers.Origin == $"{request.Scheme}://{request.Host}")
+        && request.Headers["Sec-Fetch-Site"].ToString() is "" or "same-origin";
+
+    private async Task Enter(HttpContext context, RequestDelegate next)
+    {
+        var id = context.Request.Cookies[authenticator.Cookie];
+        if (_sessions.Find(id) is not { } session || !authenticator.IsStillAuthorized(session.User))
+        {
+            _sessions.End(id);
+            await ApiServer.Refuse(
+                context, StatusCodes.Status401Unauthorized, ExitCode.NotPermitted, authenticator.Help);
+            return;
+        }
+
+        if (!session.Enter())
+        {
+            await ApiServer.Refuse(
+                context, StatusCodes.Status429TooManyRequests, ExitCode.Unreachable,
+                $"{WebLimits.MaxRequestsOfSession} requests of this browser are under way already; close some of its tabs");
+            return;
+        }
+
+        try
+        {
+            context.Features.Set<IConnectionItemsFeature>(new UserConnectionItems(session.User));
+            await next(context);
+        }
+        finally
+        {
+            session.Leave();
+        }
+    }
+
+    private Task Session(HttpContext context)
+    {
+        if (HttpMethods.IsPost(context.Request.Method))
+        {
+            return SignIn(context);
+        }
+
+        if (HttpMethods.IsDelete(context.Request.Method))
+        {
+            _sessions.End(context.Request.Cookies[authenticator.Cookie]);
+            context.Response.Cookies.Delete(authenticator.Cookie, CookieFor(context.Request));
+            context.Response.StatusCode = StatusCodes.Status204NoContent;
+            return Task.CompletedTask;
+        }
+
+        return ApiServer.Refuse(
+            context, StatusCodes.Status405MethodNotAllowed, ExitCode.Usage,
+            $"{SessionPath} takes POST with a token, and DELETE");
+    }
+
+    private async Task SignIn(HttpContext context)
+    {
+        if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
+        {
+            limit.MaxRequestBodySize = WebLimits.MaxCredentialBytes;
+        }
+
+        using var reader = new StreamReader(context.Request.Body, Encoding.UTF8);
+        var credential = await reader.ReadToEndAsync(context.RequestAborted);
+        if (authenticator.Authenticate(credential) is { } guest)
+        {
+            context.Response.Cookies.Append(authenticator.Cookie, _sessions.Begin(guest), CookieFor(context.Request));
+            context.Response.StatusCode = StatusCodes.Status204NoContent;
+            return;
+        }
+
+        log.Refused("page", $"somebody at {context.Connection.RemoteIpAddress} has no token that is good for the page");
+        if (!await _failedSignIns.WaitAsync(TimeSpan.Zero, context.RequestAborted))
+        {
+            context.Response.Headers.RetryAfter =
+                WebLimits.WrongTokenDelay.TotalSeconds.ToString("0", CultureInfo.InvariantCulture);
+            await ApiServer.Refuse(
+                context, StatusCodes.Status429TooManyRequests, ExitCode.NotPermitted,
+                "too many wrong tokens come in; try again in a second");
+            return;
+        }
+
+        try
+        {
+            await Task.Delay(WebLimits.WrongTokenDelay, time, context.RequestAborted);
+        }
+        finally
+        {
+            _failedSignIns.Release();
+        }
+
+        await ApiServer.Refuse(context, StatusCodes.Status401Unauthorized, ExitCode.NotPermitted, authenticator.Help);
+    }
+
+    private static CookieOptions CookieFor(HttpRequest request) => new()
+    {
+        HttpOnly = true,
+        SameSite = SameSiteMode.Strict,
+        Secure = request.IsHttps,
+        Path = "/",
+        MaxAge = WebLimits.IdleTimeout,
+    };
+
+    // The API reads the caller's identity from the connection items. Replace them, so that the identity is the
+    // signed-in user and not the socket peer.
+    private sealed class UserConnectionItems(WebUser guest) : IConnectionItemsFeature
+    {
+        public IDictionary<object, object?> Items { get; set; } = new Dictionary<object, object?>
+        {
+            ["principal"] = guest.Name,
+            [SocketAuthorizer.PeerItem] = null,
+            [SocketAuthorizer.SocketItem] = null,
+            [SocketAuthorizer.RoleItem] = (Configuration _) => guest.Role,
+        };
+    }
+}

@@ -1,0 +1,83 @@
+using Ha.InformationBase.Model;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Live;
+
+/// <summary>Detects a fencing loop: a node is fenced because a resource failed there, rejoins, and the resource fails
+/// again before it has run. Further fencing would repeat forever and disrupt the node's other resources each time. The
+/// node is therefore not fenced again, and the failed resource is blocked until an administrator intervenes.</summary>
+internal static class FenceLoopGuard
+{
+    /// <summary>The number of consecutive fencings allowed for such failures. It is more than one because the first
+    /// failure may have been transient.</summary>
+    public const int Limit = 2;
+
+    /// <summary>Text contained in the reason of every fencing that a failed operation causes.</summary>
+    public const string FailureMarker = " failed there";
+
+    /// <summary>A failure within this many seconds after a fencing is assumed to have the same cause as the failure
+    /// before it.</summary>
+    private const long SoonSeconds = 600;
+
+    /// <summary>Returns true if the node has already been fenced <see cref="Limit"/> times in a row without curing the
+    /// failure.</summary>
+    public static bool IsLooping(PolicyRun run, PolicyResource resource, PolicyNode node)
+    {
+        if (!run.IsLive || node.State is not { } state || FailedAt(state, resource.HistoryId) is not { } next)
+        {
+            return false;
+        }
+
+        var count = 0;
+        foreach (var record in run.Cib.Status.Fencing.Reverse())
+        {
+            if (record.Target != node.Name || record.Action == "on" || !CameBack(record))
+            {
+                continue;
+            }
+
+            if (!record.Reason.Contains(FailureMarker, StringComparison.Ordinal)
+                || next - record.CompletedAt > SoonSeconds)
+            {
+                break;
+            }
+
+            count++;
+            next = record.RequestedAt;
+        }
+
+        return count >= Limit;
+    }
+
+    // Counts only fencings after which the node restarted or rejoined. A request that no device carried out changed
+    // nothing and is retried.
+    private static bool CameBack(FencingRecord record) =>
+        record.State == FencingState.Succeeded
+        || (record.State == FencingState.Failed && record.Error == FencingRecord.JoinedAgain);
+
+    // Returns the time of the resource's last operation on the node. Returns null if a recurring monitor is recorded,
+    // because the resource has then run since the node rejoined.
+    private static long? FailedAt(NodeState state, string resourceId)
+    {
+        long? last = null;
+        foreach (var history in state.History)
+        {
+            if (history.ResourceId != resourceId)
+            {
+                continue;
+            }
+
+            foreach (var entry in history.Entries)
+            {
+                if (entry.Interval > TimeSpan.Zero)
+                {
+                    return null;
+                }
+
+                last = Math.Max(last ?? 0, entry.LastRun);
+            }
+        }
+
+        return last;
+    }
+}

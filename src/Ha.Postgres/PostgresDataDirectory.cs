@@ -1,0 +1,250 @@
+using System.Globalization;
+using System.Text;
+using Ha.Resources.Database;
+
+namespace Ha.Postgres;
+
+/// <summary>The files in a PostgreSQL data directory. The server's account controls their contents, including symlinks,
+/// so they are accessed with that account's privileges rather than as root.</summary>
+internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAccount account)
+{
+    // Four WAL segments of the default size.
+    private const long MinFreeBytes = 64L << 20;
+    private const string AutoFile = "postgresql.auto.conf";
+    internal const string PasswordFile = "ha.pgpass";
+
+    // The log is never rotated, and only its last lines explain why the server exited.
+    private const int LastLines = 100;
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+    private Fork? _fork;
+
+    private sealed record Fork(int Timeline, ulong At);
+
+    public string Path => settings.Data;
+
+    /// <summary>True if the directory contains PostgreSQL data.</summary>
+    /// <exception cref="IOException">The directory is unreadable, and so must not be assumed empty.</exception>
+    public bool HasData => account.Impersonate(() =>
+    {
+        try
+        {
+            _ = File.GetAttributes(Of("PG_VERSION"));
+            return true;
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return false;
+        }
+        catch (UnauthorizedAccessException)
+        {
+            throw new IOException($"{account.Name} cannot read {settings.Data}: chown -R {account.Name}: {settings.Data}");
+        }
+    });
+
+    /// <summary>The major version in <c>PG_VERSION</c>; null if there is no data, and 0 if the file does not contain a
+    /// number.</summary>
+    public int? Version => !HasData ? null
+        : int.TryParse(ReadText("PG_VERSION").Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var major)
+            ? major : 0;
+
+    /// <summary>The directory of the PostgreSQL binaries for this data's version.</summary>
+    public string BinDirectory => settings.BinDirectory ?? PostgresVersions.BinDirectoryOf(Version);
+
+    /// <summary>Reads the control file. Returns null and an error message if it cannot be read.</summary>
+    public (ControlFile? Control, string Error) Control()
+    {
+        try
+        {
+            var bytes = new byte[ControlFile.NeededBytes];
+            var count = account.Impersonate(() =>
+            {
+                using var file = File.OpenHandle(Of("global/pg_control"), options: FileOptions.None);
+                return RandomAccess.Read(file, bytes, 0);
+            });
+            return ControlFile.TryDecode(bytes.AsSpan(0, count), out var control, out var error)
+                ? (control, "") : (null, $"{settings.Data}: {error}");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return (null, e.Message);
+        }
+    }
+
+    /// <summary>Returns the state of the data, based on <c>standby.signal</c> and the control file.</summary>
+    public DataState State() => !HasData ? DataState.Empty
+        : account.Impersonate(() => File.Exists(Of("standby.signal"))) ? DataState.Standby
+        : Control().Control?.State ?? DataState.PrimaryCrashed;
+
+    /// <summary>Returns the highest timeline among the WAL segment names, or 0 on error. The segments show a new
+    /// timeline before the control file does.</summary>
+    public int LatestTimeline()
+    {
+        try
+        {
+            return account.Impersonate(() => Directory.GetFiles(Of("pg_wal")))
+                .Select(System.IO.Path.GetFileName)
+                .Where(name => name is { Length: 24 })
+                .Select(name => int.TryParse(
+                    name![..8], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var timeline)
+                        ? timeline : 0)
+                .DefaultIfEmpty()
+                .Max();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return 0;
+        }
+    }
+
+    /// <summary>Returns the LSN at which a timeline forked from its parent. Returns null for the first timeline, or if
+    /// the history file is not available.</summary>
+    public ulong? ForkOf(int timeline)
+    {
+        if (_fork is { } known && known.Timeline == timeline)
+        {
+            return known.At;
+        }
+
+        try
+        {
+            var line = ReadText($"pg_wal/{timeline:X8}.history").Split('\n').LastOrDefault(text => text.Contains('\t', StringComparison.Ordinal));
+            if (line?.Split('\t') is not [_, var lsn, ..] || !WalPosition.TryParseLsn(lsn, out var fork))
+            {
+                return null;
+            }
+
+            // A timeline history file never changes, so the result can be cached.
+            _fork = new Fork(timeline, fork);
+            return fork;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Returns a warning if the WAL disk or the data disk is nearly full, otherwise empty.</summary>
+    public string DiskWarning() => DiskSpace.Warning(account, Of("pg_wal"), MinFreeBytes) is { Length: > 0 } full ? full
+        : DiskSpace.Warning(account, settings.Data, MinFreeBytes);
+
+    /// <summary>Returns the path of the libpq password file that holds the replication password.</summary>
+    public static string PasswordFileOf(PostgresSettings settings) =>
+        System.IO.Path.Combine(settings.Data, PasswordFile);
+
+    /// <summary>The file that receives the server's output until its own logging has started.</summary>
+    public string StartLog => Of("ha-start.log");
+
+    /// <summary>Returns the last fatal errors in the start log, or a pointer to that log if there are none.</summary>
+    public string ReadLastError()
+    {
+        var words = new List<string>();
+        try
+        {
+            foreach (var line in account.Impersonate(() => File.ReadLines(StartLog).TakeLast(LastLines).ToList()))
+            {
+                var at = new[] { "FATAL: ", "PANIC: ", "DETAIL: " }
+                    .Select(word => line.IndexOf(word, StringComparison.Ordinal)).Max();
+                if (at >= 0)
+                {
+                    words.Add(line[at..]);
+                }
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The server failed before it created its log.
+        }
+
+        return words.Count == 0 ? $"see {StartLog}" : string.Join(' ', words.TakeLast(2));
+    }
+
+    /// <summary>Writes settings to <c>postgresql.auto.conf</c>.</summary>
+    /// <returns>False if the file did not change.</returns>
+    public bool Set(params IReadOnlyList<(string Name, string? Value)> values)
+    {
+        var before = ReadText(AutoFile);
+        var after = ServerConfiguration.WithSettings(before, values);
+        if (after == before)
+        {
+            return false;
+        }
+
+        Write(AutoFile, after);
+        return true;
+    }
+
+    /// <summary>Creates <c>standby.signal</c>, so that the server next starts as a standby.</summary>
+    public void MarkStandby()
+    {
+        if (!account.Impersonate(() => File.Exists(Of("standby.signal"))))
+        {
+            Write("standby.signal", "");
+        }
+    }
+
+    /// <summary>Writes the replication password to the server's password file. In <c>primary_conninfo</c> it would be
+    /// visible to anyone who can read the server log.</summary>
+    public void WritePasswordFile()
+    {
+        var text = ServerConfiguration.PasswordLine(settings);
+        if (text.Length > 0 && ReadText(PasswordFile) != text)
+        {
+            Write(PasswordFile, text);
+        }
+    }
+
+    /// <summary>The tablespace directories outside the data directory.</summary>
+    public IReadOnlyList<string> Tablespaces => account.Impersonate(() => !Directory.Exists(Of("pg_tblspc")) ? []
+        : Directory.GetFileSystemEntries(Of("pg_tblspc"))
+            .Select(link => new FileInfo(link).LinkTarget)
+            .OfType<string>()
+            .Where(target => target.StartsWith('/'))
+            .ToList());
+
+    /// <summary>The modification time of the server's configuration file.</summary>
+    public DateTime ConfiguredAt =>
+        account.Impersonate(() => File.GetLastWriteTimeUtc(settings.ConfigFile ?? Of("postgresql.conf")));
+
+    /// <summary>Returns the environment variables for the server from the "environment" file (NAME = 'value') that
+    /// Debian keeps next to <c>postgresql.conf</c>.</summary>
+    public Dictionary<string, string> Environment()
+    {
+        var path = System.IO.Path.Combine(System.IO.Path.GetDirectoryName(settings.ConfigFile ?? Of("")) ?? "/", "environment");
+        return settings.ConfigFile is null ? [] : ServerConfiguration.Environment(ReadText(path));
+    }
+
+    /// <summary>The contents of <c>postgresql.auto.conf</c>, which both the agent and ALTER SYSTEM write.</summary>
+    public string Settings => ReadText(AutoFile);
+
+    private string Of(string name) => System.IO.Path.Combine(settings.Data, name);
+
+    // Returns empty if the file does not exist.
+    private string ReadText(string name) => account.Impersonate(() =>
+    {
+        try
+        {
+            return File.ReadAllText(Of(name));
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return "";
+        }
+    });
+
+    private void Write(string name, string text) => account.Impersonate(() =>
+    {
+        var (path, next) = (Of(name), Of(name) + ".ha");
+        File.Delete(next);
+        var options = new FileStreamOptions
+        {
+            Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = OwnerOnly,
+        };
+        using (var file = new FileStream(next, options))
+        {
+            file.Write(Encoding.UTF8.GetBytes(text));
+        }
+
+        File.Move(next, path, overwrite: true);
+    });
+}

@@ -1,0 +1,190 @@
+using System.Globalization;
+using Ha.Hocon;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.BuiltIn;
+using Ha.Resources.Database;
+
+namespace Ha.Postgres;
+
+/// <summary>Read-only checks of a host before its PostgreSQL server is started: the data, the binaries, lock files, and
+/// whether the other nodes' servers accept replication connections.</summary>
+public static class PostgresHostInspection
+{
+    /// <summary>Diagnostic code: the data's version is unsupported, or no matching binaries are installed.</summary>
+    public const string OtherVersion = "HA2140";
+
+    /// <summary>Diagnostic code: a server rejects replication connections.</summary>
+    public const string NoStandby = "HA2141";
+
+    /// <summary>Diagnostic code: the data has a different system identifier than another node's.</summary>
+    public const string OtherDatabase = "HA2142";
+
+    /// <summary>Diagnostic code: a lock file exists that no server of this data directory holds.</summary>
+    public const string StaleLock = "HA2143";
+
+    /// <summary>Diagnostic code: the data directory has the wrong owner or permissions, or cannot be read.</summary>
+    public const string BadDataDirectory = "HA2144";
+
+    private static readonly TimeSpan s_versionTimeout = TimeSpan.FromSeconds(5);
+
+    private static readonly Dictionary<string, string> s_environment = new(StringComparer.Ordinal);
+
+    /// <summary>Runs all checks and returns the problems found.</summary>
+    /// <param name="parameters">The resource's parameters, with secrets resolved.</param>
+    /// <param name="nodes">The names and addresses of the nodes.</param>
+    public static async Task<ValueList<HostFinding>> Of(
+        ValueMap<string> parameters, IReadOnlyList<(string Node, string Address)> nodes, CancellationToken cancel)
+    {
+        var (settings, _) = PostgresSettings.Read(parameters);
+        if (settings is null)
+        {
+            return [];
+        }
+
+        var (account, error) = ServerAccount.Find(settings.User);
+        if (account is null)
+        {
+            return [new HostFinding(BadDataDirectory, error, "install PostgreSQL on this host, or set user")];
+        }
+
+        if (!StatWithTimeout.Try(settings.Data, () => Directory.Exists(settings.Data), out _))
+        {
+            return [new HostFinding(BadDataDirectory, $"{settings.Data} {StatWithTimeout.NoAnswer}", "")];
+        }
+
+        var folder = new PostgresDataDirectory(settings, account);
+        var findings = new List<HostFinding>();
+        try
+        {
+            findings.AddRange(CheckPermissions(settings, account));
+            findings.AddRange(await Version(folder, settings, account, cancel));
+            findings.AddRange(Locks(settings, account));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            findings.Add(new HostFinding(BadDataDirectory, $"{settings.Data} cannot be read: {SafeText.Of(e.Message)}", ""));
+            return findings.ToValueList();
+        }
+
+        var own = folder.HasData ? folder.Control().Control?.SystemId : null;
+        var answers = await Task.WhenAll(nodes.Select(async node => (
+            node.Node,
+            Answer: await ReplicationProbe.Run(settings, node.Address, from: null, cancel))));
+        findings.AddRange(answers.SelectMany(one => Servers(settings, one.Node, own, one.Answer)));
+        return findings.ToValueList();
+    }
+
+    /// <summary>Converts the result of a replication probe into findings.</summary>
+    /// <param name="node">The node whose server was probed.</param>
+    /// <param name="own">The system identifier of the local data; null if there is none.</param>
+    public static IEnumerable<HostFinding> Servers(
+        PostgresSettings settings, string node, ulong? own, ReplicationAnswer answer) => answer switch
+    {
+        ReplicationAnswer.Refused refused =>
+            [new HostFinding(NoStandby, $"{node} lets no standby in as '{settings.ReplicationUser}': {refused.Text}", refused.Fix)],
+        ReplicationAnswer.Accepted welcome when own is { } id && id != welcome.SystemId =>
+            [new HostFinding(
+                OtherDatabase,
+                string.Create(CultureInfo.InvariantCulture,
+                    $"the data in {settings.Data} is another database's than {node}'s (system identifiers {id} and {welcome.SystemId})"),
+                $"keep what you need of it, then empty {settings.Data}: it is cloned")],
+        _ => [],
+    };
+
+    /// <summary>Extracts the major version from <c>--version</c> output, such as "postgres (PostgreSQL) 15.18
+    /// (Debian)". Returns empty if there is none.</summary>
+    public static string MajorOf(string said)
+    {
+        const string product = "(PostgreSQL) ";
+        var at = said.IndexOf(product, StringComparison.Ordinal);
+        return at < 0 ? "" : string.Concat(said[(at + product.Length)..].TakeWhile(char.IsAsciiDigit));
+    }
+
+    private static async Task<ValueList<HostFinding>> Version(
+        PostgresDataDirectory folder, PostgresSettings settings, ServerAccount account, CancellationToken cancel)
+    {
+        if (folder.Version is { } known && PostgresVersions.CheckVersion(known) is { Length: > 0 } refusal)
+        {
+            return [new HostFinding(OtherVersion, $"the data in {settings.Data} cannot be used: {refusal}", "")];
+        }
+
+        var program = Path.Combine(folder.BinDirectory, "postgres");
+        if (!File.Exists(program))
+        {
+            return
+            [
+                new HostFinding(
+                    OtherVersion,
+                    folder.HasData ? $"the data in {settings.Data} is of version {folder.Version}, and {program} does not exist"
+                        : $"there is no PostgreSQL in {folder.BinDirectory}",
+                    folder.HasData ? $"install PostgreSQL {folder.Version}, set bindir, or upgrade the data (pg_upgrade)"
+                        : "install it, or set bindir"),
+            ];
+        }
+
+        if (folder.Version is not { } version)
+        {
+            return [];
+        }
+
+        // The server's account may control this binary, so run it as that account rather than as root.
+        var end = await account.Run(program, ["--version"], s_environment, s_versionTimeout, cancel);
+        var major = MajorOf(end.Output);
+        return major.Length > 0 && major != version.ToString(CultureInfo.InvariantCulture)
+            ? [new HostFinding(
+                OtherVersion, $"the data in {settings.Data} is of version {version}, and {program} is of version {major}",
+                $"set bindir to the programs of version {version}, or upgrade the data (pg_upgrade)")]
+            : folder.Control() is (null, var unreadable)
+            ? [new HostFinding(OtherVersion, unreadable, "")] : [];
+    }
+
+    private static IEnumerable<HostFinding> CheckPermissions(PostgresSettings settings, ServerAccount account)
+    {
+        if (!Directory.Exists(settings.Data))
+        {
+            yield break;
+        }
+
+        const UnixFileMode others = UnixFileMode.GroupWrite | UnixFileMode.OtherRead | UnixFileMode.OtherWrite
+            | UnixFileMode.OtherExecute;
+        if ((File.GetUnixFileMode(settings.Data) & others) != 0)
+        {
+            yield return new HostFinding(
+                BadDataDirectory, $"{settings.Data} is open to others: PostgreSQL does not start", $"chmod 700 {settings.Data}");
+        }
+
+        if (account.Owns(settings.Data) == false)
+        {
+            yield return new HostFinding(
+                BadDataDirectory, $"{settings.Data} is not {account.Name}'s: PostgreSQL does not start",
+                $"chown -R {account.Name}: {settings.Data}");
+        }
+    }
+
+    private static IEnumerable<HostFinding> Locks(PostgresSettings settings, ServerAccount account)
+    {
+        using var process = new ServerProcess(settings.Data, account);
+        if (process.StaleLock() is { } id && process.All().Count == 0)
+        {
+            var name = ServerProcess.NameOf(id);
+            yield return new HostFinding(
+                StaleLock,
+                string.Create(CultureInfo.InvariantCulture,
+                    $"{settings.Data}/postmaster.pid names process {id}, which is ")
+                    + (name.Length == 0 ? "gone" : $"{SafeText.Of(name)} and no server of this data"),
+                $"the cluster removes it before it starts the server; to start one by hand: rm {settings.Data}/postmaster.pid");
+        }
+
+        var socket = Path.Combine(
+            settings.SocketDirectory, string.Create(CultureInfo.InvariantCulture, $".s.PGSQL.{settings.Port}.lock"));
+        if (!process.Find() && process.Holder(socket) is { } holder && ServerProcess.IsServer(holder))
+        {
+            yield return new HostFinding(
+                StaleLock,
+                string.Create(CultureInfo.InvariantCulture,
+                    $"another server (process {holder}) has port {settings.Port} on this host"),
+                "stop it, and keep it from being started at boot (systemctl disable --now postgresql), or set another port");
+        }
+    }
+}

@@ -1,0 +1,166 @@
+using System.Globalization;
+using Ha.InformationBase.Model;
+using Ha.Resources.Database;
+
+namespace Ha.Postgres;
+
+/// <summary>The periodic work on a primary: maintains <c>synchronous_standby_names</c> and the replication slots, and
+/// runs the checkpoint that pg_rewind needs after a promotion.</summary>
+internal sealed class PostgresPrimaryLoop(PostgresServer server)
+{
+    // After this time, every server process is assumed to have reloaded synchronous_standby_names or to be idle.
+    private static readonly TimeSpan s_reloadDelay = TimeSpan.FromMilliseconds(300);
+
+    // Background work pauses for this long after a promotion, while clients reconnect and the server forks a backend
+    // for each.
+    private static readonly TimeSpan s_clientGracePeriod = TimeSpan.FromMilliseconds(300);
+
+    // After a promotion, the list of synchronous standbys is left unchanged for this long if enough of them are
+    // streaming.
+    private static readonly TimeSpan s_listChangeDelay = TimeSpan.FromSeconds(1);
+
+    // How often slots are checked. A slot that the server has invalidated must be recreated before its standby returns.
+    private static readonly TimeSpan s_slotInterval = TimeSpan.FromSeconds(10);
+
+    private SyncList? _applied;
+    private ulong? _appliedFrom;
+    private long _changedAt;
+    private long? _promotedAt;
+    private Task? _checkpoint;
+    private ValueList<string> _slotsFor = [];
+    private long _slotsAt;
+    private string _exceptions = "";
+
+    /// <summary>Resets the state after a promotion. The argument is the list of synchronous standbys in effect, or null
+    /// if the daemon found the server already running.</summary>
+    public void Reset(SyncList? list)
+    {
+        (_applied, _appliedFrom, _changedAt, _checkpoint, _slotsFor) =
+            (list, null, server.Time.GetTimestamp(), null, []);
+        _promotedAt = list is null ? null : _changedAt;
+    }
+
+    /// <summary>True shortly after a promotion, while clients are reconnecting.</summary>
+    public bool IsJustPromoted => IsWithin(s_clientGracePeriod);
+
+    /// <summary>Runs one reconcile pass on the primary.</summary>
+    /// <returns>Warnings for the administrator, or empty if there are none.</returns>
+    public async Task<string> Reconcile(PostgresStatus status, int timeline, CancellationToken cancel)
+    {
+        await CheckSlotsAndOverrides(cancel);
+        await PublishReadiness(timeline, cancel);
+        var notes = (string[])[await UpdateSyncList(status, cancel), server.EnforceSyncCommit(status), _exceptions];
+        return string.Join("; ", notes.Where(note => note.Length > 0));
+    }
+
+    // Periodically ensures a replication slot for every other node, so that a returning standby finds the WAL it needs.
+    // Also checks for roles and databases that override synchronous_commit.
+    private async Task CheckSlotsAndOverrides(CancellationToken cancel)
+    {
+        var cluster = server.Facts.Cluster;
+        var nodes = cluster.Nodes.Where(node => node != cluster.Self).ToValueList();
+        if ((nodes == _slotsFor && server.Time.GetElapsedTime(_slotsAt) < s_slotInterval)
+            || await server.Session(cancel) is not { } session)
+        {
+            return;
+        }
+
+        await session.Execute(SlotsSql(nodes), TimeSpan.FromSeconds(5), cancel);
+        (_slotsFor, _slotsAt) = (nodes, server.Time.GetTimestamp());
+        var exceptions = server.Settings.Rule.Needed == 0 ? ""
+            : await session.QueryText(CommitChecks.OverridesSql, cancel);
+        _exceptions = exceptions.Length == 0 ? "" : $"acknowledges without a copy what comes from {exceptions}";
+    }
+
+    /// <summary>Returns SQL that creates the missing replication slots for the given nodes, after dropping inactive
+    /// slots that belong to no node or are invalidated ("lost"), since those never retain WAL again. It also works on a
+    /// standby, where a new slot retains no WAL until it is used.</summary>
+    public static string SlotsSql(ValueList<string> nodes)
+    {
+        var names = string.Join(',', nodes.Select(node => $"'{ServerConfiguration.SlotOf(node)}'"));
+        var text = $"select pg_drop_replication_slot(slot_name) from pg_replication_slots where {ServerConfiguration.OwnSlots} "
+            + $"and not active and (slot_name not in ({(names.Length > 0 ? names : "''")}) or wal_status = 'lost');";
+        return text + (names.Length == 0 ? "" : " select pg_create_physical_replication_slot(name) from unnest(array["
+            + $"{names}]) as name where not exists (select from pg_replication_slots where slot_name = name)");
+    }
+
+    // Runs a checkpoint and publishes when it is done. pg_rewind reads the timeline from the control file, which shows
+    // a new timeline only after a checkpoint.
+    private async Task PublishReadiness(int timeline, CancellationToken cancel)
+    {
+        var fork = server.DataDirectory.ForkOf(timeline);
+        _checkpoint ??= Checkpoint();
+        await server.Facts.PublishPrimary(fork, _checkpoint.IsCompletedSuccessfully, cancel);
+        if (_checkpoint.IsFaulted)
+        {
+            _checkpoint = null;
+        }
+    }
+
+    private async Task Checkpoint()
+    {
+        using var session = await PostgresSession.Open(server.Settings, server.Account, "ha:postgresql checkpoint");
+        await session.Execute("checkpoint", TimeSpan.FromMinutes(10), CancellationToken.None);
+    }
+
+    private bool IsWithin(TimeSpan time) => _promotedAt is { } at && server.Time.GetElapsedTime(at) < time;
+
+    private async Task<string> UpdateSyncList(PostgresStatus status, CancellationToken cancel)
+    {
+        var (facts, cluster) = (server.Facts, server.Facts.Cluster);
+        if (facts.Record is not { } record || record.Primary != cluster.Self)
+        {
+            return "";
+        }
+
+        _applied ??= SyncList.Parse(status.SyncNames);
+        if (_appliedFrom is null && status.SyncNames == _applied.Text
+            && server.Time.GetElapsedTime(_changedAt) > s_reloadDelay)
+        {
+            _appliedFrom = status.Lsn;
+        }
+
+        var members = cluster.Members;
+        var view = new SyncView(
+            cluster.Self, server.Settings.Rule, record, _applied, _appliedFrom, status.Lsn,
+            status.Standbys
+                .Select(standby => new StandbyView(
+                    standby.Name, standby.State == "streaming" && members.Contains(standby.Name), standby.Flushed))
+                .ToValueList(),
+            IsWithin(s_listChangeDelay));
+        switch (SyncListMachine.Next(view))
+        {
+            case SyncStep.Commit commit:
+                var error = await facts.CommitRecord(record, commit.Record, cancel);
+                return error.Length > 0 ? $"the list of synchronous standbys could not be committed: {error}" : "";
+            case SyncStep.Apply obey:
+                server.Log($"waits for {(obey.List.Text.Length > 0 ? obey.List.Text : "no standby")} from now on");
+                server.Configure(("synchronous_standby_names", obey.List.Text));
+                (_applied, _appliedFrom, _changedAt) = (obey.List, null, server.Time.GetTimestamp());
+                return "";
+            case SyncStep.Idle rest:
+                await CommitPosition(record, status, cancel);
+                return rest.Note;
+            default:
+                return "";
+        }
+    }
+
+    // With asynchronous replication, max_loss is checked against the WAL position in the sync record, so that position
+    // is updated regularly.
+    private async Task CommitPosition(SyncRecord record, PostgresStatus status, CancellationToken cancel)
+    {
+        if (record.Needed == 0 && server.Settings.MaxLoss is { } bound
+            && status.Lsn > record.Reached.Lsn + (bound / 2))
+        {
+            await server.Facts.CommitRecord(
+                record,
+                record with
+                {
+                    Serial = record.Serial + 1,
+                    Reached = new WalPosition(server.DataDirectory.LatestTimeline(), status.Lsn),
+                },
+                cancel);
+        }
+    }
+}

@@ -1,0 +1,176 @@
+using Ha.Resources.Agents;
+using Ha.Resources.Database;
+
+namespace Ha.Postgres;
+
+/// <summary>Runs PostgreSQL's programs (pg_ctl, pg_rewind, pg_basebackup, postgres) under the server's
+/// account.</summary>
+internal sealed class PostgresPrograms(
+    PostgresSettings settings, ServerAccount account, PostgresDataDirectory folder, string node)
+{
+    private const string CopyName = "ha:copy";
+
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+    private const UnixFileMode ForAll = OwnerOnly | UnixFileMode.GroupRead | UnixFileMode.GroupExecute
+        | UnixFileMode.OtherRead | UnixFileMode.OtherExecute;
+
+    private static readonly TimeSpan s_startTimeout = TimeSpan.FromSeconds(10);
+    private static readonly Dictionary<string, string> s_noEnvironment = new(StringComparer.Ordinal);
+
+    private (DateTime? At, string Value) _commit;
+
+    /// <summary>Checks that the data's version is supported and its binaries are installed. Returns an error message,
+    /// or empty if so.</summary>
+    public string CheckInstalled()
+    {
+        if (folder.Version is { } major && PostgresVersions.CheckVersion(major) is { Length: > 0 } refusal)
+        {
+            return $"the data in {settings.Data} cannot be used: {refusal}";
+        }
+
+        var absent = new[] { "postgres", "pg_ctl", "pg_rewind", "pg_basebackup" }
+            .FirstOrDefault(name => !File.Exists(Path.Combine(folder.BinDirectory, name)));
+        return absent is null ? ""
+            : $"{Path.Combine(folder.BinDirectory, absent)} does not exist" + (folder.HasData
+                ? $"; the data in {settings.Data} is of version {folder.Version}: install that, or set bindir" : "");
+    }
+
+    /// <summary>Launches the server without waiting for it to be ready. It is detached so that it survives a restart of
+    /// the daemon.</summary>
+    /// <returns>An error message, or empty on success.</returns>
+    public async Task<string> Start(CancellationToken cancel)
+    {
+        account.CreateDirectory(settings.SocketDirectory, ForAll);
+        if (PostgresVersions.NeedsStatsDirectory(folder.Version ?? 0)
+            && await Setting("stats_temp_directory", cancel) is ['/', ..] statistics)
+        {
+            // On Debian this directory is under /run and disappears at each boot. Without it, autovacuum never runs.
+            account.CreateDirectory(statistics, OwnerOnly);
+        }
+
+        if (_commit.At != folder.ConfiguredAt)
+        {
+            // Cache the value until the configuration file changes. Reading it spawns a process, and clients may be
+            // waiting for this start.
+            _commit = (folder.ConfiguredAt, await Setting("synchronous_commit", cancel));
+        }
+
+        var commit = settings.Rule.Needed == 0 ? null : CommitChecks.SafeValue(_commit.Value);
+
+        // The launch is not cancelable after this point: the server would keep starting while the agent cannot yet find
+        // its process.
+        cancel.ThrowIfCancellationRequested();
+
+        // pg_ctl passes these options to a shell, so they must be quoted.
+        var options = string.Join(' ', ServerConfiguration.StartArguments(settings, node, commit).Select(word =>
+            $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'"));
+        return await Run(
+            "pg_ctl",
+            ["start", "-W", "-s", "-D", settings.Data, "-l", folder.StartLog, "-o", options],
+            folder.Environment(), s_startTimeout, CancellationToken.None);
+    }
+
+    /// <summary>Runs pg_rewind to remove changes that the primary never had.</summary>
+    /// <returns>An error message, or empty on success.</returns>
+    public async Task<string> Rewind(string address, TimeSpan timeout, CancellationToken cancel)
+    {
+        string[] config = [];
+        if (settings.ConfigFile is { } file && PostgresVersions.CanRewindWithConfig(folder.Version ?? 0))
+        {
+            config = [$"--config-file={file}"];
+        }
+        else if (settings.ConfigFile is not null)
+        {
+            // Run crash recovery here. This version of pg_rewind would run it with a server that expects its
+            // configuration in the data directory.
+            config = ["--no-ensure-shutdown"];
+            if (await Recover(timeout, cancel) is { Length: > 0 } error)
+            {
+                return error;
+            }
+        }
+
+        return await Run(
+            "pg_rewind", ["--target-pgdata", settings.Data, "--source-server", Source(address), .. config],
+            Password, timeout, cancel);
+    }
+
+    /// <summary>Takes a base backup of the primary and replaces the local data with it. The old data is deleted only
+    /// after the backup is complete.</summary>
+    /// <param name="address">The primary's host.</param>
+    /// <param name="tablespaces">The tablespace directories outside the data directory.</param>
+    /// <returns>An error message, or empty on success.</returns>
+    public async Task<string> Clone(
+        string address, IReadOnlyList<string> tablespaces, TimeSpan timeout, CancellationToken cancel)
+    {
+        try
+        {
+            account.CreateDirectory(settings.Data, OwnerOnly);
+            var copy = await account.ImpersonateAsync(() => DataCopy.Begin(settings.Data, tablespaces));
+            if (!copy.IsComplete)
+            {
+                var error = await Run(
+                    "pg_basebackup",
+                    [
+                        "-D", copy.StagingPath, "-d", Source(address), "-X", "stream", "-c", "fast", "--no-password", .. copy.Arguments,
+                    ],
+                    Password, timeout, cancel);
+                if (error.Length > 0)
+                {
+                    return error;
+                }
+            }
+
+            await account.ImpersonateAsync(copy.PutInPlace);
+            return "";
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return $"a fresh copy could not be put in place: {e.Message}";
+        }
+    }
+
+    // Reads a setting from the configuration files with "postgres -C", without starting the server. Returns empty on
+    // failure.
+    private async Task<string> Setting(string name, CancellationToken cancel)
+    {
+        var end = await account.Run(
+            Path.Combine(folder.BinDirectory, "postgres"), ["-C", name, "-D", settings.Data, .. Config], s_noEnvironment, s_startTimeout,
+            cancel);
+        return end.ExitCode == 0 ? end.Output.Trim() : "";
+    }
+
+    private async Task<string> Recover(TimeSpan timeout, CancellationToken cancel) =>
+        folder.Control().Control is { IsShutDown: true } ? ""
+            : await Run(
+                "postgres", ["--single", "-F", "-D", settings.Data, .. Config, "template1"], s_noEnvironment, timeout, cancel);
+
+    private string[] Config => settings.ConfigFile is { } file ? ["-c", $"config_file={file}"] : [];
+
+    // Uses a separate application_name. Under the node's name, the primary would count a running backup as a
+    // synchronous standby.
+    private string Source(string address) => ServerConfiguration.ConnectionInfo(
+        settings, CopyName, address, ServerConfiguration.AddedParameters(folder.Settings), passwordFile: null);
+
+    private Dictionary<string, string> Password => settings.ReplicationPassword is not { } password ? s_noEnvironment
+        : new Dictionary<string, string>(StringComparer.Ordinal) { ["PGPASSWORD"] = password };
+
+    private async Task<string> Run(
+        string program, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> environment,
+        TimeSpan timeout, CancellationToken cancel)
+    {
+        var end = await account.Run(
+            Path.Combine(folder.BinDirectory, program), arguments, environment, timeout, cancel);
+        var said = end.Errors.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            .FirstOrDefault(line => line.Contains("error", StringComparison.OrdinalIgnoreCase)
+                || line.Contains("fatal", StringComparison.OrdinalIgnoreCase))
+            ?? end.Errors.Trim().Split('\n')[^1];
+        return end switch
+        {
+            { SpawnError: not 0 } => $"{program} could not be run: error {end.SpawnError}",
+            { TimedOut: true } => $"{program} took longer than {timeout.TotalSeconds:0} s and was killed",
+            { ExitCode: 0 } => "",
+            _ => SafeText.Of($"{program} failed: {said}"),
+        };
+    }
+}

@@ -1,0 +1,356 @@
+using System.Diagnostics.CodeAnalysis;
+using Ha.Resources.Agents;
+using Ha.Resources.Database;
+using Ha.Resources.Linux.Processes;
+using Npgsql;
+
+namespace Ha.Postgres;
+
+/// <summary>The local PostgreSQL server: its settings, process, data directory and SQL connection, and the basic
+/// operations on them.</summary>
+internal sealed class PostgresServer : IDisposable
+{
+    // The part of a stop timeout that is reserved for killing the server. The kernel can take seconds to free a large
+    // amount of memory.
+    private static readonly TimeSpan s_killTime = TimeSpan.FromSeconds(10);
+
+    private readonly SemaphoreSlim _opening = new(1, 1);
+
+    private PostgresSession? _session;
+    private long _polledAt;
+    private int _configured;
+
+    public PostgresServer(
+        PostgresSettings settings, ServerAccount account, InstanceFacts facts, TimeProvider time, Action<string> log)
+    {
+        (Account, Facts, Time, Log) = (account, facts, time, log);
+        Process = new ServerProcess(settings.Data, account);
+        Promise = new StandbyPromise(time);
+        UpdateSettings(settings);
+        _polledAt = time.GetTimestamp();
+    }
+
+    public PostgresSettings Settings { get; private set; }
+
+    public ServerAccount Account { get; }
+
+    public InstanceFacts Facts { get; }
+
+    public TimeProvider Time { get; }
+
+    public Action<string> Log { get; }
+
+    public PostgresDataDirectory DataDirectory { get; private set; }
+
+    public ServerProcess Process { get; }
+
+    public PostgresPrograms Programs { get; private set; }
+
+    /// <summary>Switches to new settings, which must have the same data directory and account.</summary>
+    [MemberNotNull(nameof(Settings), nameof(DataDirectory), nameof(Programs))]
+    public void UpdateSettings(PostgresSettings settings)
+    {
+        if (Settings != settings || DataDirectory is null || Programs is null)
+        {
+            Settings = settings;
+            DataDirectory = new PostgresDataDirectory(settings, Account);
+            Programs = new PostgresPrograms(settings, Account, DataDirectory, Facts.Cluster.Self);
+        }
+    }
+
+    /// <summary>The most recently queried status, or null if the server has not responded since it was last
+    /// stopped.</summary>
+    public PostgresStatus? LastStatus { get; private set; }
+
+    /// <summary>The time since the server last responded to a status query.</summary>
+    public TimeSpan SinceLastReply => Time.GetElapsedTime(_polledAt);
+
+    /// <summary>The reason why the most recent failed connection attempt failed.</summary>
+    public string LastError { get; private set; } = "the server does not answer";
+
+    /// <summary>Returns the shared connection, opening it if necessary. Returns null if the server does not accept
+    /// connections.</summary>
+    public async Task<PostgresSession?> Session(CancellationToken cancel)
+    {
+        if (_session is { } open)
+        {
+            return open;
+        }
+
+        await _opening.WaitAsync(cancel);
+        try
+        {
+            return _session ??= await PostgresSession.Open(Settings, Account, "ha:postgresql");
+        }
+        catch (Exception e) when (IsExpected(e))
+        {
+            LastError = $"the server does not answer: {SafeText.Of(e.InnerException?.Message ?? e.Message)}";
+            return null;
+        }
+        finally
+        {
+            _opening.Release();
+        }
+    }
+
+    /// <summary>Queries the server's status. Returns null if the query fails.</summary>
+    public async Task<PostgresStatus?> QueryStatus(CancellationToken cancel)
+    {
+        if (await Session(cancel) is not { } session)
+        {
+            return null;
+        }
+
+        try
+        {
+            LastStatus = await session.QueryStatus(cancel);
+            _polledAt = Time.GetTimestamp();
+            return LastStatus;
+        }
+        catch (Exception e) when (IsExpected(e))
+        {
+            CloseSession();
+            return null;
+        }
+    }
+
+    /// <summary>Returns a counter, based on transaction IDs, that increases as writing transactions complete. Returns
+    /// null if the query fails.</summary>
+    public async Task<long?> CountCommits()
+    {
+        try
+        {
+            return await Session(CancellationToken.None) is { } session
+                ? await session.QueryNumber(
+                    "select pg_snapshot_xmax(pg_current_snapshot())::text::bigint", CancellationToken.None)
+                : null;
+        }
+        catch (Exception e) when (IsExpected(e))
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Closes the connection and discards the cached status, because the server has exited or is being
+    /// restarted.</summary>
+    public void ClearStatus()
+    {
+        CloseSession();
+        LastStatus = null;
+        _polledAt = Time.GetTimestamp();
+    }
+
+    /// <summary>Marks the cached status as primary after a promotion, without querying the server again.</summary>
+    public void MarkPromoted() => LastStatus = LastStatus is { } status ? status with { IsPrimary = true } : null;
+
+    /// <summary>Writes settings to <c>postgresql.auto.conf</c>. The server is reloaded only if it may not have read
+    /// them yet, because a reload costs time in every server process.</summary>
+    public void Configure(params IReadOnlyList<(string Name, string? Value)> values)
+    {
+        const int hangUp = 1;
+        if (DataDirectory.Set(values))
+        {
+            _configured = 0;
+        }
+
+        // Reload each new server process once even if the file is unchanged, because it may have read an older version
+        // while starting.
+        if (Process.IsAlive() && Process.Id != _configured)
+        {
+            Process.Signal(hangUp);
+            _configured = Process.Id;
+        }
+    }
+
+    /// <summary>Points the standby at the given address, or disconnects it if the address is null, and applies any
+    /// additional settings.</summary>
+    public void SetPrimary(string? address, params IReadOnlyList<(string Name, string? Value)> more)
+    {
+        DataDirectory.WritePasswordFile();
+        Configure([.. ServerConfiguration.StandbySettings(
+            DataDirectory.Settings, Settings, Facts.Cluster.Self, address), .. more]);
+    }
+
+    /// <summary>Turns <c>synchronous_commit</c> on if the resource requires synchronous replication and the current
+    /// value is weaker. This also covers a server that was started outside the cluster.</summary>
+    /// <returns>A warning while commits do not wait for standbys, otherwise empty.</returns>
+    public string EnforceSyncCommit(PostgresStatus status)
+    {
+        if (Settings.Rule.Needed == 0 || CommitChecks.WaitsForStandbys(status.Commit))
+        {
+            return "";
+        }
+
+        Configure(("synchronous_commit", "on"));
+        return $"ACKNOWLEDGES WITHOUT A COPY: synchronous_commit is {status.Commit}";
+    }
+
+    /// <summary>Returns this node's WAL position for a promotion poll, or null if it cannot be determined at the
+    /// moment.</summary>
+    public async Task<DataReport?> GetDataReport(CancellationToken cancel)
+    {
+        var self = Facts.Cluster.Self;
+        if (Process.IsAlive())
+        {
+            return await QueryStatus(cancel) is { } status
+                ? new DataReport(self, status.SystemId, new WalPosition(DataDirectory.LatestTimeline(), status.Lsn),
+                    !status.IsPrimary)
+                : null;
+        }
+
+        return DataDirectory.State() switch
+        {
+            DataState.Empty => new DataReport(self, 0, default, IsAtRest: true),
+            DataState.PrimaryAtRest when DataDirectory.Control().Control is { } control =>
+                new DataReport(self, control.SystemId, new WalPosition(control.Timeline, control.Checkpoint),
+                    IsAtRest: true),
+            _ => null,
+        };
+    }
+
+    /// <summary>The promise to stay disconnected from the old primary, given when this standby detaches for a
+    /// promotion.</summary>
+    public StandbyPromise Promise { get; }
+
+    /// <summary>True while the server must stay disconnected from the old primary because of a promotion
+    /// poll.</summary>
+    public bool MustStayDetached => Promise.Holds(Facts.Record?.Primary);
+
+    /// <summary>True if the server may still have replication slots, which only a primary needs.</summary>
+    public bool HasSlots { get; set; } = true;
+
+    /// <summary>Disconnects a running standby from its primary, so that its WAL position no longer advances.</summary>
+    /// <returns>False if the standby may still be receiving.</returns>
+    public async Task<bool> Detach(CancellationToken cancel)
+    {
+        if (!Process.IsAlive() || await Session(cancel) is not { } session)
+        {
+            return !Process.IsAlive();
+        }
+
+        Promise.Give(Facts.Record?.Primary);
+        SetPrimary(null);
+        var began = Time.GetTimestamp();
+        try
+        {
+            // Wait for both conditions: once the server has loaded the empty primary_conninfo, it does not restart a
+            // WAL receiver that has exited.
+            while (!await session.QueryBool(
+                "select not pg_is_in_recovery() or (current_setting('primary_conninfo') = '' and not exists "
+                + "(select from pg_stat_get_wal_receiver() where pid is not null))", cancel))
+            {
+                if (Time.GetElapsedTime(began) > TimeSpan.FromSeconds(3))
+                {
+                    return false;
+                }
+
+                await Task.Delay(TimeSpan.FromMilliseconds(2), Time, cancel);
+            }
+
+            return true;
+        }
+        catch (Exception e) when (IsExpected(e))
+        {
+            CloseSession();
+            return false;
+        }
+    }
+
+    /// <summary>Requests a fast shutdown, and kills the server only when the time limit is nearly used up. A busy
+    /// server can take minutes to flush its buffers, but a killed one needs crash recovery and possibly
+    /// pg_rewind.</summary>
+    /// <param name="limit">The total time allowed.</param>
+    /// <returns>False if a process could not be killed.</returns>
+    public async Task<bool> Terminate(TimeSpan limit)
+    {
+        const int interrupt = 2;
+        const int quit = 3;
+        var killTime = Min(s_killTime, limit / 4);
+        CloseSession();
+        var began = Time.GetTimestamp();
+        while (!Process.Find() && Process.IsLaunching() && Time.GetElapsedTime(began) < limit / 2)
+        {
+            // Wait for a server that is still being launched. Otherwise it would come up after the cluster has recorded
+            // it as stopped.
+            await Task.Delay(TimeSpan.FromMilliseconds(2), Time);
+        }
+
+        if (Process.Find())
+        {
+            Process.Signal(interrupt);
+            if (!await WaitForShutdown(limit - killTime))
+            {
+                Log($"the server did not end in {(limit - killTime).TotalSeconds:0} s: it is killed, and must recover");
+                Process.Signal(quit);
+                await WaitForShutdown(killTime / 10);
+            }
+        }
+
+        var left = limit - Time.GetElapsedTime(began);
+        var isGone = await Process.KillAll(Time, left > killTime / 2 ? left : killTime / 2);
+        ClearStatus();
+        return isGone;
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        CloseSession();
+        Process.Dispose();
+    }
+
+    /// <summary>True if the exception is an expected failure of the server or its connection rather than a
+    /// bug.</summary>
+    public static bool IsExpected(Exception e) => e is NpgsqlException or IOException or TimeoutException
+        or InvalidOperationException or ObjectDisposedException or System.Net.Sockets.SocketException;
+
+    private void CloseSession()
+    {
+        var session = Interlocked.Exchange(ref _session, null);
+        session?.Dispose();
+    }
+
+    private async Task<bool> WaitForShutdown(TimeSpan limit)
+    {
+        var began = Time.GetTimestamp();
+        (string Progress, long At)? drain = null;
+        while (Process.IsAlive())
+        {
+            if (Time.GetElapsedTime(began) > limit)
+            {
+                return false;
+            }
+
+            if (IsPrimaryShutDown())
+            {
+                return true;
+            }
+
+            // After the shutdown checkpoint, the server waits only for its standbys. A WAL sender's process title shows
+            // its progress, so an unchanged title means a stalled standby.
+            if (drain is { } last ? Time.GetElapsedTime(last.At) > Settings.DrainTimeout
+                : DataDirectory.Control().Control is { IsShutDown: true })
+            {
+                var progress = Process.TitlesOf("walsender");
+                if (progress.Length > 0 && progress == drain?.Progress)
+                {
+                    Log("a standby does not take the rest of the log: its sender is ended");
+                    Process.SignalChildren(NativeProcess.Terminate, "walsender");
+                }
+
+                drain = (progress, Time.GetTimestamp());
+            }
+
+            await Task.Delay(TimeSpan.FromMilliseconds(2), Time);
+        }
+
+        return true;
+    }
+
+    // True once the shutdown checkpoint is written and the WAL senders have exited. The remaining processes only reject
+    // clients, and do not exit as long as new clients keep connecting.
+    private bool IsPrimaryShutDown() => DataDirectory.Control().Control is { State: DataState.PrimaryAtRest }
+        && !Process.HasChild("checkpointer", "walsender", "archiver");
+
+    private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
+}

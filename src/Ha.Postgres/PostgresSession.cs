@@ -1,0 +1,126 @@
+using System.Globalization;
+using Ha.InformationBase.Model;
+using Ha.Resources.Database;
+using Npgsql;
+
+namespace Ha.Postgres;
+
+/// <summary>A snapshot of a PostgreSQL server's replication state.</summary>
+/// <param name="IsPrimary">True if the server is not in recovery.</param>
+/// <param name="Lsn">The flushed WAL position of a primary, or the received position of a standby.</param>
+/// <param name="SystemId">The system identifier.</param>
+/// <param name="SyncNames">The value of <c>synchronous_standby_names</c>.</param>
+/// <param name="IsStreaming">True if its WAL receiver is streaming.</param>
+/// <param name="Standbys">The name, state and flush position of each connected standby.</param>
+/// <param name="Commit">The value of <c>synchronous_commit</c> in the agent's session.</param>
+internal sealed record PostgresStatus(
+    bool IsPrimary, ulong Lsn, ulong SystemId, string SyncNames, bool IsStreaming,
+    ValueList<(string Name, string State, ulong Flushed)> Standbys, string Commit);
+
+/// <summary>An SQL connection to the local PostgreSQL server. It runs one statement at a time.</summary>
+internal sealed class PostgresSession : IDisposable
+{
+    private const string StatusSql =
+        "select not pg_is_in_recovery(), (case when pg_is_in_recovery() then coalesce(greatest("
+        + "pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()), '0/0') else pg_current_wal_flush_lsn() end)::text, "
+        + "(select system_identifier::text from pg_control_system()), current_setting('synchronous_standby_names'), "
+        + "coalesce((select status = 'streaming' from pg_stat_wal_receiver), false), "
+        + "coalesce((select string_agg(application_name || '=' || state || '=' || coalesce(flush_lsn, '0/0')::text, ' ') "
+        + "from pg_stat_replication where application_name !~ '[= ]'), ''), current_setting('synchronous_commit')";
+
+    private readonly NpgsqlConnection _connection;
+    private readonly SemaphoreSlim _mutex = new(1, 1);
+
+    private PostgresSession(NpgsqlConnection connection) => _connection = connection;
+
+    /// <summary>Connects through the Unix socket as the server's own account.</summary>
+    /// <exception cref="NpgsqlException">The server rejects the login or is not ready.</exception>
+    public static Task<PostgresSession> Open(PostgresSettings settings, ServerAccount account, string purpose)
+    {
+        var source = new NpgsqlDataSourceBuilder(new NpgsqlConnectionStringBuilder
+        {
+            Host = settings.SocketDirectory,
+            Port = settings.Port,
+            Database = "postgres",
+            Username = settings.User,
+            Pooling = false,
+            Timeout = 2,
+            CommandTimeout = 2,
+            CancellationTimeout = -1,
+            GssEncryptionMode = GssEncryptionMode.Disable,
+            ApplicationName = purpose,
+        }.ConnectionString).ConfigureTypeLoading(types => types.EnableTypeLoading(false)).Build();
+        return account.ImpersonateAsync(() => new PostgresSession(source.OpenConnection()));
+    }
+
+    /// <summary>Queries the server's status.</summary>
+    public async Task<PostgresStatus> QueryStatus(CancellationToken cancel)
+    {
+        using var locked = await Acquire(cancel);
+        await using var command = new NpgsqlCommand(StatusSql, _connection);
+        await using var reader = await command.ExecuteReaderAsync(CancellationToken.None);
+        await reader.ReadAsync(CancellationToken.None);
+        var standbys = reader.GetString(5).Split(' ', StringSplitOptions.RemoveEmptyEntries)
+            .Select(text => text.Split('='))
+            .Select(parts => (parts[0], parts[1], LsnOf(parts[2])))
+            .ToValueList();
+        return new PostgresStatus(
+            reader.GetBoolean(0), LsnOf(reader.GetString(1)),
+            ulong.Parse(reader.GetString(2), CultureInfo.InvariantCulture), reader.GetString(3), reader.GetBoolean(4),
+            standbys, reader.GetString(6));
+    }
+
+    /// <summary>Runs a query that returns a single boolean.</summary>
+    public async Task<bool> QueryBool(string text, CancellationToken cancel)
+    {
+        using var locked = await Acquire(cancel);
+        await using var command = new NpgsqlCommand(text, _connection);
+        return await command.ExecuteScalarAsync(CancellationToken.None) is true;
+    }
+
+    /// <summary>Runs a query that returns a single string. Returns empty for NULL.</summary>
+    public async Task<string> QueryText(string text, CancellationToken cancel)
+    {
+        using var locked = await Acquire(cancel);
+        await using var command = new NpgsqlCommand(text, _connection);
+        return await command.ExecuteScalarAsync(CancellationToken.None) as string ?? "";
+    }
+
+    /// <summary>Runs a query that returns a single bigint. Returns 0 for NULL.</summary>
+    public async Task<long> QueryNumber(string text, CancellationToken cancel)
+    {
+        using var locked = await Acquire(cancel);
+        await using var command = new NpgsqlCommand(text, _connection);
+        return await command.ExecuteScalarAsync(CancellationToken.None) is long number
+            ? number : 0;
+    }
+
+    /// <summary>Executes SQL statements.</summary>
+    /// <param name="cancel">Cancels only the wait for the connection to become free.</param>
+    public async Task Execute(string text, TimeSpan timeout, CancellationToken cancel)
+    {
+        using var locked = await Acquire(cancel);
+        await using var command = new NpgsqlCommand(text,
+            _connection) { CommandTimeout = (int)Math.Ceiling(timeout.TotalSeconds) };
+        await command.ExecuteNonQueryAsync(CancellationToken.None);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() =>
+        // Closing can block on an unresponsive server, so it runs on a dedicated thread.
+        _ = Task.Factory.StartNew(
+            _connection.Dispose, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private async Task<IDisposable> Acquire(CancellationToken cancel)
+    {
+        await _mutex.WaitAsync(cancel);
+        return new MutexReleaser(_mutex);
+    }
+
+    private static ulong LsnOf(string text) => WalPosition.TryParseLsn(text, out var lsn) ? lsn : 0;
+
+    private sealed class MutexReleaser(SemaphoreSlim turn) : IDisposable
+    {
+        public void Dispose() => turn.Release();
+    }
+}

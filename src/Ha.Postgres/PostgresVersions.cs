@@ -1,0 +1,57 @@
+using System.Globalization;
+
+namespace Ha.Postgres;
+
+/// <summary>The supported PostgreSQL major versions and the differences between them that matter to the agent. Other
+/// versions are rejected with an error.</summary>
+public static class PostgresVersions
+{
+    /// <summary>The oldest supported major version. Earlier versions cannot change <c>primary_conninfo</c> without a
+    /// restart.</summary>
+    public const int Oldest = 13;
+
+    /// <summary>The newest major version whose control file format is known.</summary>
+    public const int Newest = 18;
+
+    // The first version whose pg_rewind accepts a configuration file outside the data directory.
+    private const int RewindsWithConfig = 15;
+
+    // The last version that keeps statistics in files, in a directory that must already exist.
+    private const int LastWithStatsDirectory = 14;
+
+    /// <summary>Returns the control file version of a major version. Source: src/include/catalog/pg_control.h of each
+    /// release.</summary>
+    public static int ControlVersionOf(int major) => major switch
+    {
+        18 => 1800,
+        17 => 1700,
+        _ => 1300,
+    };
+
+    /// <summary>Returns the reason why data of this major version is unsupported, or empty if it is
+    /// supported.</summary>
+    public static string CheckVersion(int major) => major is >= Oldest and <= Newest ? ""
+        : major == 0 ? "its PG_VERSION is no number"
+        : string.Create(
+            CultureInfo.InvariantCulture,
+            $"it is of PostgreSQL {major}; ha:postgresql knows {Oldest} to {Newest}{(major < Oldest ? ": upgrade it (pg_upgrade)" : "")}");
+
+    /// <summary>True if this version's pg_rewind supports <c>--config-file</c>.</summary>
+    public static bool CanRewindWithConfig(int major) => major >= RewindsWithConfig;
+
+    /// <summary>True if this version needs its <c>stats_temp_directory</c> to exist.</summary>
+    public static bool NeedsStatsDirectory(int major) => major <= LastWithStatsDirectory;
+
+    /// <summary>Returns the binary directory for a major version, searching the locations of Debian's packages, the
+    /// PGDG RPMs and Red Hat's own packages. If the version is null, uses the newest one installed.</summary>
+    public static string BinDirectoryOf(int? major)
+    {
+        int[] versions = major is { } known ? [known] : [.. Enumerable.Range(Oldest, Newest - Oldest + 1).Reverse()];
+        var folders = versions
+            .SelectMany(version => new[] { Debian(version), $"/usr/pgsql-{version}/bin" })
+            .Append("/usr/bin");
+        return folders.FirstOrDefault(folder => File.Exists(Path.Combine(folder, "postgres"))) ?? Debian(versions[0]);
+    }
+
+    private static string Debian(int version) => $"/usr/lib/postgresql/{version}/bin";
+}

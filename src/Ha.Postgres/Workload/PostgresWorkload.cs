@@ -1,0 +1,138 @@
+using Ha.InformationBase.Model;
+using Ha.Resources.Database.Workload;
+using Npgsql;
+
+namespace Ha.Postgres.Workload;
+
+/// <summary>The <c>ha test failover</c> workload for PostgreSQL. Clients insert and read rows while faults are
+/// injected; the table is then read back, so that the history can be checked for lost writes.</summary>
+public static class PostgresWorkload
+{
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>Creates the test table, runs the clients, and reads back the final rows.</summary>
+    /// <param name="during">Runs concurrently with the clients and injects the faults.</param>
+    /// <param name="cancel">Stops the clients early. The table is still read.</param>
+    /// <exception cref="NpgsqlException">No server was reachable at the start, or none accepted writes within the
+    /// settle timeout after the end.</exception>
+    public static async Task<WorkloadHistory> Run(
+        WorkloadPlan plan, Func<CancellationToken, Task> during, TimeProvider time, CancellationToken cancel)
+    {
+        var connector = ConnectorOf(plan, time);
+        await ExecuteWithRetry(
+            connector,
+            $"drop table if exists {plan.Table}; create table {plan.Table} "
+            + "(writer int, number int, timeline int, primary key (writer, number))",
+            TimeSpan.Zero, time);
+        using var limit = new CancellationTokenSource(plan.Length, time);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancel);
+        var began = time.GetTimestamp();
+        var clients = new List<PostgresClient>();
+        PostgresClient Client()
+        {
+            clients.Add(new PostgresClient(connector, plan, time, began));
+            return clients[^1];
+        }
+
+        var writers = Enumerable.Range(1, plan.Writers).Select(number => Client().Write(number, end.Token)).ToList();
+        var readers = Enumerable.Range(1, plan.Readers).Select(_ => Client().Read(end.Token)).ToList();
+        await during(end.Token);
+        var attempts = (await Task.WhenAll(writers)).SelectMany(each => each).ToValueList();
+        var reads = (await Task.WhenAll(readers)).SelectMany(each => each).ToValueList();
+        var length = time.GetElapsedTime(began);
+        clients.ForEach(client => client.Dispose());
+
+        // Commit one write first, so that the final rows are read from a working primary. They are read without the
+        // index, which could hide duplicates.
+        await ExecuteWithRetry(
+            connector, $"insert into {plan.Table} values (0, 0, 0) on conflict do nothing",
+            plan.SettleTimeout, time);
+        return new WorkloadHistory(attempts, reads, await Rows(plan, connector, time), length);
+    }
+
+    /// <summary>Drops the test table.</summary>
+    public static async Task Clean(WorkloadPlan plan, TimeProvider time)
+    {
+        await using var connection = await Connect(ConnectorOf(plan, time), time);
+        await using var command = new NpgsqlCommand($"drop table if exists {plan.Table}", connection);
+        await command.ExecuteNonQueryAsync();
+    }
+
+    private static PrimaryConnector ConnectorOf(WorkloadPlan plan, TimeProvider time) =>
+        new(ConnectionOf(plan), plan, time);
+
+    private static async Task<NpgsqlConnection> Connect(PrimaryConnector connector, TimeProvider time)
+    {
+        using var deadline = new CancellationTokenSource(s_timeout, time);
+        return await connector.Open(deadline.Token);
+    }
+
+    private static NpgsqlConnectionStringBuilder ConnectionOf(WorkloadPlan plan) => new()
+    {
+        Database = plan.Database,
+        Username = plan.User,
+        Password = plan.Password,
+        Pooling = false,
+        Timeout = Math.Max(1, (int)Math.Ceiling(plan.AttemptTimeout.TotalSeconds)),
+        CommandTimeout = 0,
+        CancellationTimeout = -1,
+        Multiplexing = false,
+        GssEncryptionMode = GssEncryptionMode.Disable,
+        ApplicationName = "ha test failover",
+    };
+
+    private static Task ExecuteWithRetry(PrimaryConnector connector, string text, TimeSpan limit, TimeProvider time) =>
+        WithRetry(
+        async cancel =>
+        {
+            await using var connection = await connector.Open(cancel);
+            await using var command = new NpgsqlCommand(text, connection);
+            return await command.ExecuteNonQueryAsync(cancel);
+        },
+        s_timeout, limit, time);
+
+    // Retries until the limit, with a timeout on each attempt, because a server can fail or hang in the middle of a
+    // request.
+    private static async Task<T> WithRetry<T>(
+        Func<CancellationToken, Task<T>> act, TimeSpan each, TimeSpan limit, TimeProvider time)
+    {
+        var began = time.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                using var deadline = new CancellationTokenSource(each, time);
+                return await act(deadline.Token);
+            }
+            catch (Exception e) when (e is NpgsqlException or OperationCanceledException or IOException
+                && time.GetElapsedTime(began) < limit)
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(100), time, CancellationToken.None);
+            }
+            catch (OperationCanceledException e)
+            {
+                throw new NpgsqlException("nobody answers there", e);
+            }
+        }
+    }
+
+    private static Task<ValueList<WorkloadRow>> Rows(
+        WorkloadPlan plan, PrimaryConnector connector, TimeProvider time) => WithRetry(
+        async cancel =>
+        {
+            await using var connection = await connector.Open(cancel);
+            await using var command = new NpgsqlCommand(
+                "set enable_indexscan = off; set enable_indexonlyscan = off; set enable_bitmapscan = off; "
+                + $"select writer, number, timeline from {plan.Table} where writer > 0",
+                connection);
+            await using var reader = await command.ExecuteReaderAsync(cancel);
+            var rows = new List<WorkloadRow>();
+            while (await reader.ReadAsync(cancel))
+            {
+                rows.Add(new WorkloadRow(reader.GetInt32(0), reader.GetInt32(1), reader.GetInt32(2)));
+            }
+
+            return rows.ToValueList();
+        },
+        plan.SettleTimeout, plan.SettleTimeout, time);
+}

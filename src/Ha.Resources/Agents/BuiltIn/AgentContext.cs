@@ -1,0 +1,29 @@
+using System.Net;
+
+namespace Ha.Resources.Agents.BuiltIn;
+
+/// <summary>The services that the daemon provides to its built-in agents.</summary>
+public sealed record AgentContext
+{
+    /// <summary>Access to the cluster state and node attributes.</summary>
+    public required IClusterFacts Facts { get; init; }
+
+    /// <summary>The time source for timeouts and delays.</summary>
+    public required TimeProvider Time { get; init; }
+
+    /// <summary>Writes a message to the daemon's log.</summary>
+    public required Action<string> Log { get; init; }
+
+    /// <summary>Called with a resource's ID when its server process exits, so that a monitor runs
+    /// immediately.</summary>
+    public required Action<string> ServerEnded { get; init; }
+
+    /// <summary>Returns the addresses that the nodes use for cluster communication.</summary>
+    public required Func<IReadOnlyCollection<IPAddress>> RingAddresses { get; init; }
+
+    /// <summary>Access to the cluster state for VRRP virtual routers.</summary>
+    public required IRouterFacts Routers { get; init; }
+
+    /// <summary>The directory for sockets and other files that need not survive a reboot.</summary>
+    public required string RunDirectory { get; init; }
+}

@@ -1,0 +1,24 @@
+namespace Ha.Resources.Agents.Ocf;
+
+/// <summary>Creates the directories that OCF agents expect to exist.</summary>
+public static class AgentDirectories
+{
+    private const UnixFileMode Mode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
+        | UnixFileMode.GroupRead | UnixFileMode.GroupExecute | UnixFileMode.OtherRead | UnixFileMode.OtherExecute;
+
+    /// <summary>Creates the directory for the agents' runtime files (HA_RSCTMP).</summary>
+    /// <param name="runFolder">/run.</param>
+    /// <returns>An error message, or empty on success.</returns>
+    public static string Create(string runFolder)
+    {
+        try
+        {
+            Directory.CreateDirectory(Path.Combine(runFolder, "resource-agents"), Mode);
+            return "";
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return $"agents have no folder for their run-time files: {e.Message}";
+        }
+    }
+}

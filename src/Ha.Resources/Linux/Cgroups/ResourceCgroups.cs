@@ -1,0 +1,261 @@
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.Systemd;
+using Ha.Resources.Linux.Processes;
+
+namespace Ha.Resources.Linux.Cgroups;
+
+/// <summary>Manages one cgroup per resource, which contains every process that the resource's agent left
+/// running.</summary>
+/// <remarks>
+/// <para>Under systemd, the cgroup is a scope unit, ha-NAME.scope. It survives a daemon restart, and at host shutdown
+/// systemd stops it after the daemon. Without systemd, it is a child of the daemon's own cgroup. If the daemon cannot
+/// create cgroups, agents run without them.</para>
+/// <para>No state is persisted, because a resource's cgroup is derived from its name.</para>
+/// </remarks>
+public sealed class ResourceCgroups : IDisposable
+{
+    // The maximum number of per-operation child cgroups in a resource's cgroup. More than one is needed only if an
+    // operation left processes behind.
+    private const int MaxOperations = 100;
+
+    private const string OperationPrefix = "operation-";
+
+    /// <summary>How long an empty cgroup is kept after its resource has stopped. Removing and recreating one takes
+    /// milliseconds, and a failed resource is usually restarted immediately.</summary>
+    private static readonly TimeSpan s_keptEmpty = TimeSpan.FromSeconds(10);
+
+    private readonly ServiceWatch _watch;
+    private readonly CgroupAttachWarmer _warmer;
+    private readonly Lock _changing = new();
+    private readonly HashSet<string> _stopped = new(StringComparer.Ordinal);
+    private readonly ITimer _sweeper;
+    private readonly SystemdScopes _scopes;
+    private readonly PreparedScopes _ready;
+    private readonly string _own;
+    private readonly string _slice;
+
+    /// <summary>Detects the host's cgroup and systemd setup.</summary>
+    /// <param name="node">This node's name.</param>
+    /// <param name="runFolder">/run, or a substitute for it.</param>
+    /// <param name="happened">Called with a resource's ID when one of its processes has exited, so that a monitor runs
+    /// immediately.</param>
+    public ResourceCgroups(string node, string runFolder, Action<string> happened, TimeProvider time)
+    {
+        _watch = new ServiceWatch(happened, time);
+        _warmer = new CgroupAttachWarmer(time);
+        _sweeper = time.CreateTimer(_ => Sweep(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _scopes = new SystemdScopes(runFolder);
+        _ready = new PreparedScopes(_scopes, Scope, time);
+        var own = Cgroup.Of("self");
+        // Outside a systemd service, use a uniquely named child cgroup, because the daemon may share its cgroup with
+        // other processes such as a second test node.
+        _own = own.Length == 0 || own.EndsWith(".service", StringComparison.Ordinal)
+            ? own
+            : Path.Combine(own, $"ha-{node}-{MountsOf("self")}");
+        _slice = _scopes.IsAvailable && Path.GetDirectoryName(Cgroup.Of("1")) is { Length: > 0 } root
+            ? Path.Combine(root, SystemdScopes.Slice)
+            : "";
+    }
+
+    /// <summary>Returns the memory and task limits of a resource.</summary>
+    public Func<string, ResourceLimits> LimitsOf { get; init; } = _ => ResourceLimits.None;
+
+    /// <summary>Receives warnings for the administrator. By default they are discarded.</summary>
+    public Action<string> Warn { get; init; } = _ => { };
+
+    /// <summary>True if the resources' cgroups are systemd scopes.</summary>
+    public bool HasScopes => _own.Length > 0 && _slice.Length > 0;
+
+    /// <summary>Prepares the scope of a resource that is likely to start on this node soon. Returns
+    /// immediately.</summary>
+    public void Prepare(string resource)
+    {
+        if (HasScopes && PopulatedCgroupOf(resource).Length == 0)
+        {
+            _ready.Prepare(resource, LimitsOf(resource));
+        }
+    }
+
+    /// <summary>Keeps cgroup migrations fast, because a transition is running and its next action may be on this node.
+    /// Returns immediately.</summary>
+    public void KeepWarm() => _warmer.KeepWarm();
+
+    /// <summary>Returns the cgroup handle for an operation that is about to run.</summary>
+    internal OperationCgroup Open(AgentRequest request)
+    {
+        var mayLeave = CgroupRules.MayLeaveProcesses(request.Action);
+        return new OperationCgroup(mayLeave && _own.Length > 0, process => Attach(request, process, mayLeave));
+    }
+
+    /// <summary>Updates the process watch after an operation has ended. May block the calling thread briefly.</summary>
+    /// <returns>The result to report. A "stopped" result becomes an error if processes of the resource are stuck in the
+    /// kernel.</returns>
+    public AgentResult AfterOperation(AgentRequest request, AgentResult result) =>
+        _own.Length == 0 || result.Status != OperationStatus.Done
+            || (CgroupRules.Runs(request.Action, result.ExitCode) && _watch.IsWatching(request.ResourceId))
+            || CgroupRules.IsStoppedNext(request.Action, request.Interval, result.ExitCode)
+            ? result
+            : CheckProcesses(request, result);
+
+    private AgentResult CheckProcesses(AgentRequest request, AgentResult result)
+    {
+        var resource = request.ResourceId;
+        if (CgroupRules.Runs(request.Action, result.ExitCode))
+        {
+            if (PopulatedCgroupOf(resource) is { Length: > 0 } group
+                && CgroupRules.Main(Cgroup.Processes(group)) is { Count: > 0 } main)
+            {
+                _watch.Watch(resource, group, main);
+            }
+
+            return result;
+        }
+
+        if ((request.Action, result.ExitCode) is not (("stop", 0) or ("monitor", 7)))
+        {
+            return result;
+        }
+
+        _watch.Unwatch(resource);
+        var hanging = PopulatedCgroupOf(resource) is { Length: > 0 } left ? Cgroup.Unkillable(left) : [];
+        if (hanging.Count == 0)
+        {
+            SweepLater(resource);
+            return result;
+        }
+
+        return result with
+        {
+            Status = OperationStatus.Error,
+            ExitCode = 1,
+            ExitReason = $"it was killed, and hangs in the kernel with what it holds: process {CgroupRules.Show(hanging)}",
+        };
+    }
+
+    /// <summary>Returns the exit reason for an operation that timed out.</summary>
+    internal static string TimeoutReason(string action, TimeSpan timeout, ChildResult end) =>
+        $"{action} took longer than {timeout.TotalSeconds:0.###} s and was killed"
+        + (end.Unkillable.Length > 0 ? $", but hangs in the kernel: process {end.Unkillable}" : "");
+
+    /// <summary>Kills all processes in the cgroup of an operation's process, provided that it is one of the resources'
+    /// cgroups.</summary>
+    internal void Kill(int process)
+    {
+        var group = Cgroup.Of($"{process}");
+        if (_own.Length > 0 && (group.StartsWith(_own + "/", StringComparison.Ordinal)
+            || (_slice.Length > 0 && group.StartsWith(_slice + "/ha-", StringComparison.Ordinal)
+                && group.Contains(".scope", StringComparison.Ordinal))))
+        {
+            Cgroup.Kill(group);
+        }
+    }
+
+    /// <summary>Returns a resource's process, memory and CPU usage, or null if no processes are found.</summary>
+    /// <param name="resource">The ID of the resource or clone instance.</param>
+    /// <param name="agent">The resource's agent, which is needed because a systemd unit has its own cgroup.</param>
+    public ResourceUsage? UsageOf(string resource, AgentName? agent = null) =>
+        PopulatedCgroupOf(resource) is { Length: > 0 } group ? ResourceUsage.Of(group)
+            : _slice.Length > 0 && agent?.Class is "systemd" or "service" && UnitNames.Of(agent.Type) is { } unit
+                ? ResourceUsage.Of(Path.Combine(_slice, unit))
+                : null;
+
+    /// <summary>Stops watching all resources. Cgroups that still contain processes remain.</summary>
+    public void Dispose()
+    {
+        _watch.Dispose();
+        _scopes.Dispose();
+        _sweeper.Dispose();
+        if (_own.Length > 0 && !_own.EndsWith(".service", StringComparison.Ordinal))
+        {
+            Cgroup.Remove(_own);
+        }
+    }
+
+    private string Plain(string resource) => Path.Combine(_own, CgroupRules.ScopeOf(resource)[3..^6]);
+
+    private string Scope(string resource) =>
+        _slice.Length == 0 ? "" : Path.Combine(_slice, CgroupRules.ScopeOf(resource));
+
+    // Returns the cgroup in which the resource has running processes, or empty if there is none.
+    private string PopulatedCgroupOf(string resource) =>
+        _slice.Length > 0 && _ready.IsInUse(resource) ? Scope(resource)
+            : _own.Length > 0 && Cgroup.IsPopulated(Plain(resource)) ? Plain(resource)
+            : "";
+
+    private string Attach(AgentRequest request, int process, bool mayLeave)
+    {
+        if (_own.Length == 0)
+        {
+            return "";
+        }
+
+        var resource = request.ResourceId;
+
+        // If the resource is already running, use a child cgroup, so that killing a timed-out operation does not kill
+        // the resource.
+        if (PopulatedCgroupOf(resource) is { Length: > 0 } living
+            && Enumerable.Range(0, MaxOperations).Select(number => Path.Combine(living, $"{OperationPrefix}{number}"))
+                .FirstOrDefault(folder => !Cgroup.IsPopulated(folder)) is { } beside
+            && Cgroup.TryCreate(beside) && Cgroup.TryAttach(beside, process))
+        {
+            return beside;
+        }
+
+        var limits = mayLeave ? LimitsOf(resource) : ResourceLimits.None;
+        if (mayLeave && _slice.Length > 0 && _ready.Attach(resource, process, limits, request.Timeout))
+        {
+            return ApplyLimits(resource, Scope(resource), limits);
+        }
+
+        var plain = Plain(resource);
+        lock (_changing)
+        {
+            return Cgroup.TryCreate(plain) && Cgroup.TryAttach(plain, process)
+                ? ApplyLimits(resource, plain, limits)
+                : "";
+        }
+    }
+
+    private void SweepLater(string resource)
+    {
+        lock (_changing)
+        {
+            if (_stopped.Add(resource) && _stopped.Count == 1)
+            {
+                _sweeper.Change(s_keptEmpty, Timeout.InfiniteTimeSpan);
+            }
+        }
+    }
+
+    private void Sweep()
+    {
+        lock (_changing)
+        {
+            foreach (var group in _stopped.Select(Plain).Where(group => !Cgroup.IsPopulated(group)))
+            {
+                Cgroup.Remove(group);
+            }
+
+            _stopped.Clear();
+        }
+    }
+
+    // Writes the limits to the cgroup, and warns if the required controllers are missing. For a scope, systemd has
+    // already set the same limits.
+    private string ApplyLimits(string resource, string group, ResourceLimits limits)
+    {
+        if (!Cgroup.TryLimit(group, "memory.max", limits.MemoryBytes)
+            | !Cgroup.TryLimit(group, "pids.max", limits.Tasks))
+        {
+            Warn($"the limits of {resource} are not held: this host's control groups have no controller for them");
+        }
+
+        return group;
+    }
+
+    private static string MountsOf(string process) =>
+        new FileInfo($"/proc/{process}/ns/mnt").LinkTarget is { } link
+            ? string.Concat(link.Where(char.IsAsciiDigit))
+            : "0";
+}

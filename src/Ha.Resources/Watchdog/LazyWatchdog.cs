@@ -1,0 +1,18 @@
+namespace Ha.Resources.Watchdog;
+
+/// <summary>Opens the watchdog device only when it is first fed. Opening it restarts its timer, which could postpone a
+/// reset that the previous daemon process left pending and that other nodes rely on.</summary>
+/// <param name="open">Opens the device.</param>
+public sealed class LazyWatchdog(Func<IWatchdog> open) : IWatchdog
+{
+    private IWatchdog? _device;
+
+    /// <inheritdoc/>
+    public void Feed() => (_device ??= open()).Feed();
+
+    /// <inheritdoc/>
+    public void Disarm() => _device?.Disarm();
+
+    /// <inheritdoc/>
+    public void Dispose() => _device?.Dispose();
+}

@@ -1,0 +1,63 @@
+namespace Ha.Resources.Watchdog;
+
+/// <summary>Feeds the watchdog as long as <see cref="WatchdogChecks"/> allows it. If the daemon hangs, is frozen or is
+/// killed, feeding stops and the host is reset.</summary>
+/// <param name="timeout">The watchdog timeout.</param>
+public sealed class WatchdogFeeder(IWatchdog device, TimeSpan timeout) : IDisposable
+{
+    // The watchdog is fed four times per timeout, so that a few late feeds do not reset the host.
+    private const int FeedsPerTimeout = 4;
+
+    private readonly Lock _gate = new();
+    private bool _isGivenUp;
+    private bool _isOver;
+
+    /// <summary>The watchdog timeout.</summary>
+    public TimeSpan Timeout => timeout;
+
+    /// <summary>The interval at which the watchdog is fed.</summary>
+    public TimeSpan Interval => timeout / FeedsPerTimeout;
+
+    /// <summary>Feeds the watchdog once if the node's state allows it. After one refusal it is never fed again, except
+    /// under watchdog fencing, where feeding resumes if the other nodes confirm contact in time.</summary>
+    /// <returns>False if the watchdog is being left to expire.</returns>
+    /// <exception cref="IOException">Writing to the device failed.</exception>
+    public bool TryFeed(WatchdogView view)
+    {
+        lock (_gate)
+        {
+            var mayLive = WatchdogChecks.ShouldFeed(view, timeout);
+            _isGivenUp |= !mayLive && view.Promise is null;
+            if (mayLive && !_isGivenUp && !_isOver)
+            {
+                device.Feed();
+            }
+
+            return mayLive && !_isGivenUp;
+        }
+    }
+
+    /// <summary>Disarms the watchdog when the daemon exits with no resources running, so that the host is not reset. It
+    /// stays armed if feeding has already been given up permanently.</summary>
+    public void DisarmOnExit()
+    {
+        lock (_gate)
+        {
+            _isOver = true;
+            if (!_isGivenUp)
+            {
+                device.Disarm();
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            _isOver = true;
+            device.Dispose();
+        }
+    }
+}

@@ -1,0 +1,128 @@
+using Ha.InformationBase.Model;
+
+namespace Ha.Simulation;
+
+/// <summary>The last phase of a seeded run: injects one more fault into the healed, idle cluster and checks that the
+/// cluster recovers within a time limit. Each seed checks one of the liveness invariants L4, L5 and L7 to L10 (see
+/// <c>InvariantTable</c>).</summary>
+internal sealed class LivenessCheck(SimulatedCluster cluster, Random random, Func<bool> isServed, Func<bool> isFormed)
+{
+    private static readonly TimeSpan s_recovery = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan s_expiry = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan s_failover = TimeSpan.FromSeconds(45);
+    private static readonly TimeSpan s_drain = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_diskBack = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_catchUp = TimeSpan.FromSeconds(25);
+
+    private static readonly string[] s_unique = ["vip", "server", "database", "queue"];
+
+    private int _requests;
+
+    private bool IsBroken => cluster.World.Violation.Length > 0;
+
+    /// <summary>Picks one fault at random, injects it and waits for the recovery.</summary>
+    public void Run()
+    {
+        var hosts = cluster.Hosts.ToList();
+        var coordinator = hosts.FirstOrDefault(host => host.View is { IsCoordinator: true }) ?? hosts[0];
+        var other = hosts.FirstOrDefault(host => host != coordinator) ?? coordinator;
+        switch (random.Next(6))
+        {
+            case 0:
+                Crash();
+                break;
+            case 1 when hosts.Count > 1:
+                Lose(other, "L5: what ran on a lost node does not run elsewhere");
+                break;
+            case 2 when hosts.Count > 1:
+                Lose(coordinator, "L7: after the loss of the coordinator not all runs");
+                break;
+            case 3 when hosts.Count > 1 && !IsNeededForDatabase(other):
+                Drain(other);
+                break;
+            case 4 when hosts.Count > 2:
+                CatchUp(other, coordinator);
+                break;
+            default:
+                FillDisk(other);
+                break;
+        }
+    }
+
+    // With three hosts, the database may be banned from n2 and also kept apart from the "server" resource. Draining n1
+    // or n3 then leaves one candidate host, which "server" may occupy, so the database is not guaranteed to run.
+    private bool IsNeededForDatabase(SimulatedHost host) => cluster.Hosts.Count() == 3 && host.Name != "n2"
+        && host.View!.Cib.Configuration.Constraints.Count(constraint => constraint.Id is "not-there" or "never") == 2;
+
+    private void Crash()
+    {
+        var running = cluster.World.Hosts.SelectMany(host => host.Running.Select(resource => (host, resource)))
+            .Where(pair => s_unique.Contains(pair.resource)).ToList();
+        if (running.Count > 0)
+        {
+            var (host, resource) = running[random.Next(running.Count)];
+            cluster.Record("", $"{resource} dies on {host.Name}");
+            host.Stop(resource);
+            // In a single-node cluster, a resource that has reached its migration threshold restarts only after the
+            // failure timeout, so allow more time.
+            ExpectWithin(cluster.Hosts.Count() > 1 ? s_recovery : s_expiry, "L4: what failed is not recovered", isServed);
+        }
+    }
+
+    // If the other nodes have no majority, the lost node must come back first. Fencing reboots it, which powers it on
+    // again.
+    private void Lose(SimulatedHost host, string what)
+    {
+        cluster.PowerOff(host.Name);
+        ExpectWithin(s_failover, what, isServed);
+    }
+
+    private void Drain(SimulatedHost host)
+    {
+        Propose(new CibChange.SetAttribute(host.Name, "standby", "on", true, ""));
+        ExpectWithin(s_drain, "L8: a drained node does not become empty", () =>
+            host.Truth.Running.All(resource => resource == "power") && isServed());
+    }
+
+    private void FillDisk(SimulatedHost host)
+    {
+        host.Disk.Failure = "database or disk is full";
+        for (var count = 0; count < 10; count++)
+        {
+            Propose(new CibChange.SetProperty($"full-{count}", "1", ""));
+        }
+
+        cluster.Scheduler.RunUntil(() => IsBroken, TimeSpan.FromSeconds(5));
+        host.Disk.Failure = "";
+        ExpectWithin(s_diskBack, "L10: a disk that can be written again does not bring its node back", isFormed);
+    }
+
+    // The node's daemon is down while changes are committed, and restarts while more changes keep arriving.
+    private void CatchUp(SimulatedHost host, SimulatedHost coordinator)
+    {
+        cluster.KillDaemon(host.Name);
+        for (var count = 0; count < 300; count++)
+        {
+            var number = count;
+            cluster.Scheduler.After(TimeSpan.FromMilliseconds(number * 20), () => cluster.Propose(
+                coordinator.Name, $"load-{_requests++}", new CibChange.SetProperty($"load-{number % 20}", $"{number}", "")));
+        }
+
+        cluster.Scheduler.RunUntil(() => IsBroken, TimeSpan.FromSeconds(3));
+        cluster.StartDaemon(host.Name);
+        ExpectWithin(s_catchUp, "L9: a node does not catch up under load", isFormed);
+    }
+
+    private void Propose(CibChange change) => cluster.Propose(
+        cluster.Hosts.First(host => host.View is { IsActive: true }).Name, $"exam-{_requests++}", change);
+
+    private void ExpectWithin(TimeSpan bound, string what, Func<bool> isReached)
+    {
+        // Let a moment pass first: right after the fault, the condition may still be true from before.
+        cluster.Scheduler.RunUntil(() => IsBroken, TimeSpan.FromMilliseconds(10));
+        if (!IsBroken && !cluster.Scheduler.RunUntil(() => IsBroken || isReached(), bound))
+        {
+            cluster.Violate($"{what} after {bound.TotalSeconds:0} s: {string.Join("; ", cluster.Hosts.Select(host => $"{host.Name} [{string.Join(',', host.Truth.Running)}]"))}");
+        }
+    }
+}

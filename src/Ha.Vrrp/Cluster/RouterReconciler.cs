@@ -1,0 +1,256 @@
+using System.Globalization;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents.BuiltIn;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Protocol;
+
+namespace Ha.Vrrp.Cluster;
+
+/// <summary>Keeps a VRRP process and the cluster in sync between scheduler actions. It sends grants, priority and
+/// quorum to the process, and reports the election's result to the cluster. Only changes are sent.</summary>
+internal sealed class RouterReconciler(
+    IRouterFacts facts, IRouterProcess process, TimeProvider time, Action<string> log)
+{
+    /// <summary>The reconcile interval when no event occurs. Grants are renewed in these passes.</summary>
+    public static readonly TimeSpan ReconcileInterval = TimeSpan.FromMilliseconds(500);
+
+    // While a new epoch forms, the node still counts as having quorum for this long after the last one ended.
+    private static readonly TimeSpan s_forming = TimeSpan.FromSeconds(5);
+
+    // How often the process is polled to find out whether an external router is active.
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromSeconds(1);
+
+    // Delays updating the role attribute, which is only for display, until a move has finished.
+    private static readonly TimeSpan s_quiet = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan s_never = TimeSpan.FromDays(-1);
+
+    private readonly long _origin = time.GetTimestamp();
+    private readonly Dictionary<string, string?> _publishedAttributes = new(StringComparer.Ordinal);
+    private RouterTarget? _applied;
+    private RouterStatus? _status;
+    private RouterHold _hold;
+    private TimeSpan _polledAt = s_never;
+    private TimeSpan _renewedAt;
+    private TimeSpan _activeAt = s_never;
+    private TimeSpan _begunAt;
+    private TimeSpan _seenAt;
+    private VirtualRouterRole? _seen;
+    private ulong _epoch;
+    private bool _isReported;
+    private string _id = "";
+
+    private TimeSpan Now => time.GetElapsedTime(_origin);
+
+    /// <summary>Clears the cached state for a new process, so that everything is sent again.</summary>
+    public void Reset()
+    {
+        (_applied, _status, _seen, _epoch, _isReported, _begunAt) = (null, null, null, 0, false, Now);
+        _polledAt = s_never;
+    }
+
+    /// <summary>Takes over a process that was already running. If it is an active fenced router, its grant continues to
+    /// be renewed.</summary>
+    public void Adopt(ClusterRouter router, RouterStatus look)
+    {
+        Reset();
+        _epoch = router.Class == "fenced" && look.Role == VirtualRouterRole.Active ? look.Epoch : 0;
+        // The probe's result reports the role to the cluster, so no separate report is needed.
+        _isReported = look.Role == VirtualRouterRole.Active;
+        _seen = look.Role;
+    }
+
+    /// <summary>Records a new grant and returns the order that delivers it to the process.</summary>
+    public RouterOrder BeginGrant(ClusterRouter router, ulong epoch)
+    {
+        (_epoch, _renewedAt) = (epoch, Now);
+        log($"grant {epoch.ToString(CultureInfo.InvariantCulture)}");
+        return new RouterOrder(RouterOrderKind.Grant, Epoch: epoch, Length: router.GrantLength);
+    }
+
+    /// <summary>Stops renewing the grant.</summary>
+    public void EndGrant() => _epoch = 0;
+
+    /// <summary>Records a demote by the scheduler, so that <see cref="RouterHold"/> can detect if the election reverses
+    /// it.</summary>
+    public void OnDemote(VirtualRouterRole? role)
+    {
+        if (role == VirtualRouterRole.Active)
+        {
+            _hold = _hold.Ordered(Now);
+        }
+    }
+
+    /// <summary>Records that a promote by the scheduler made the router active, so the role need not be reported to the
+    /// cluster.</summary>
+    public void Promoted() => (_isReported, _seen, _seenAt) = (true, VirtualRouterRole.Active, Now);
+
+    /// <summary>Stops renewing the grant and deletes this node's promotion score and role attribute.</summary>
+    public async Task Leave(CancellationToken cancel)
+    {
+        EndGrant();
+        _applied = null;
+        await Task.WhenAll(SetAttribute(RouterTarget.ScoreName(_id), null, cancel), SetAttribute($"virtual-router-{_id}", null, cancel));
+    }
+
+    /// <summary>Compares the cluster's state with the process's, and updates both.</summary>
+    public async Task Reconcile(ClusterRouter router, CancellationToken cancel)
+    {
+        _id = router.Router.Id;
+        var role = process.Role;
+        if (facts.IsActive)
+        {
+            _activeAt = Now;
+        }
+
+        if (router.HasForeignPeers && Now - _polledAt >= s_pollInterval)
+        {
+            _status = await process.GetStatus(cancel);
+            _polledAt = Now;
+        }
+
+        TrackRole(role);
+        var wish = RouterTarget.Of(InputsOf(router, role));
+        if (role is not null)
+        {
+            await Apply(router, wish, cancel);
+        }
+
+        if (!facts.IsActive)
+        {
+            return;
+        }
+
+        var score = wish.Score?.ToString(CultureInfo.InvariantCulture);
+        await SetAttribute(RouterTarget.ScoreName(_id), score, cancel);
+        if (Now - _seenAt > s_quiet)
+        {
+            await PublishRole(role, cancel);
+        }
+
+        await Report(router, role, cancel);
+    }
+
+    private RouterInputs InputsOf(ClusterRouter router, VirtualRouterRole? role)
+    {
+        var order = facts.OrderOf(_id);
+        return new RouterInputs
+        {
+            Router = router,
+            HasQuorum = facts.IsActive || (facts.IsQuorate && Now - _activeAt < s_forming),
+            Role = role,
+            Rank = order.Contains(facts.Self) ? order.TakeWhile(node => node != facts.Self).Count() + 1 : 0,
+            Candidates = order.Count,
+            IsBoundHere = router.BoundTo.Length > 0 && facts.IsActiveHere(router.BoundTo),
+            Tracked = router.Tracks.Select(track => facts.IsActiveHere(track.ResourceId)).ToValueList(),
+            IsForeignActive = router.HasForeignPeers && role == VirtualRouterRole.Backup && IsForeign(_status),
+            HasListened = !router.HasForeignPeers || _status is { ActivePeer.Length: > 0 }
+                || Now - _begunAt > (router.Router.DownAfter + 1) * router.Router.Interval,
+            HasGrant = _epoch > 0,
+            IsHeldHere = _hold.IsHeld(Now),
+        };
+    }
+
+    // Records a role change that the process made on its own.
+    private void TrackRole(VirtualRouterRole? role)
+    {
+        if (role == _seen)
+        {
+            return;
+        }
+
+        (_seen, _seenAt) = (role, Now);
+        _isReported = false;
+        if (role == VirtualRouterRole.Active)
+        {
+            _hold = _hold.Taken(Now, process.Cause);
+        }
+    }
+
+    private async Task Apply(ClusterRouter router, RouterTarget wish, CancellationToken cancel)
+    {
+        var before = _applied;
+        var orders = new List<RouterOrder>();
+        if (before?.Rank != wish.Rank)
+        {
+            orders.Add(new RouterOrder(RouterOrderKind.Rank, Number: wish.Rank));
+        }
+
+        if (before?.Faults != wish.Faults || before.Weight != wish.Weight)
+        {
+            orders.Add(new RouterOrder(RouterOrderKind.Track, Number: wish.Faults, Weight: wish.Weight));
+        }
+
+        if (before?.IsBound != wish.IsBound)
+        {
+            orders.Add(new RouterOrder(RouterOrderKind.Bound, wish.IsBound));
+        }
+
+        if (before?.HasQuorum != wish.HasQuorum)
+        {
+            orders.Add(new RouterOrder(RouterOrderKind.Quorum, wish.HasQuorum));
+            _epoch = wish.HasQuorum ? _epoch : 0;
+        }
+
+        if (wish.RenewsGrant && _epoch > 0 && Now - _renewedAt >= router.GrantLength / 3)
+        {
+            _renewedAt = Now;
+            orders.Add(new RouterOrder(RouterOrderKind.Grant, Epoch: _epoch, Length: router.GrantLength));
+        }
+
+        _applied = wish;
+        foreach (var order in orders)
+        {
+            if (await process.Send(order, cancel) is { Length: > 0 } error)
+            {
+                log($"{order.Kind}: {error}");
+                _applied = null;
+            }
+        }
+    }
+
+    private async Task Report(ClusterRouter router, VirtualRouterRole? role, CancellationToken cancel)
+    {
+        if (role != VirtualRouterRole.Active || _isReported || router.Class == "fenced")
+        {
+            return;
+        }
+
+        var why = Ha.Vrrp.Notify.RoleChange.CauseText(process.Cause);
+        var error = facts.IsPromotedHere(_id) ? "" : await facts.TakeRole(_id, why, cancel);
+        _isReported = error.Length == 0;
+        log(_isReported ? $"became active by itself: {why}" : $"became active by itself, and nobody knows yet: {error}");
+    }
+
+    private bool IsForeign(RouterStatus? look) => look is { ActivePeer: { Length: > 0 } peer }
+        && !facts.Nodes.Any(node => facts.Attribute(node, $"virtual-router-{_id}")?.Split(' ') is [_, var source]
+            && source == peer);
+
+    // Publishes the role and the source address as a node attribute, for `ha status`.
+    private async Task PublishRole(VirtualRouterRole? role, CancellationToken cancel)
+    {
+        if (_status is null && role is not null)
+        {
+            _status = await process.GetStatus(cancel);
+        }
+
+        var source = _status is { Source.Length: > 0 } ? _status.Source : "-";
+        await SetAttribute(
+            $"virtual-router-{_id}", role is null ? null : $"{Ha.Vrrp.Notify.RoleChange.RoleName(role.Value)} {source}", cancel);
+    }
+
+    // Skips the write if the attribute already has this value. Checking the CIB restores attributes that the cluster
+    // has deleted, as it does when a node leaves.
+    private async Task SetAttribute(string name, string? value, CancellationToken cancel)
+    {
+        if (facts.Attribute(facts.Self, name) == value
+            && (!_publishedAttributes.TryGetValue(name, out var told) || told == value))
+        {
+            return;
+        }
+
+        if ((await facts.SetAttribute(name, value, cancel)).Length == 0)
+        {
+            _publishedAttributes[name] = value;
+        }
+    }
+}

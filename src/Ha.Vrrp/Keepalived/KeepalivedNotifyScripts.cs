@@ -1,0 +1,57 @@
+using Ha.Hocon;
+
+namespace Ha.Vrrp.Keepalived;
+
+/// <summary>Converts the notify scripts of a keepalived instance. keepalived runs notify_STATE with its configured
+/// arguments when the instance enters that state, and runs notify on every state change with four extra
+/// arguments.</summary>
+internal sealed class KeepalivedNotifyScripts(KeepalivedFile file)
+{
+    private readonly List<(string Key, HoconValue Value)> _entries = [];
+    private string _user = "";
+
+    /// <summary>Converts one notify statement.</summary>
+    /// <param name="statement">The statement: a command, optionally followed by a user and a group.</param>
+    /// <param name="kind">INSTANCE or GROUP.</param>
+    public void Take(KeepalivedStatement statement, string kind)
+    {
+        var key = statement.Name switch
+        {
+            "notify_master" => "notify-active",
+            "notify_backup" => "notify-backup",
+            "notify_fault" => "notify-fault",
+            "notify_stop" => "notify-stopped",
+            _ => "notify",
+        };
+        var user = string.Join(':', statement.Words.Skip(2).Take(2));
+        if (KeepalivedTokenizer.OfCommand(statement.Value).Count == 0 || _entries.Exists(entry => entry.Key == key))
+        {
+            file.Note(statement, "was left out: one program is called for each role");
+            return;
+        }
+
+        if (_entries.Count > 0 && user != _user)
+        {
+            file.Note(statement, $"runs as {(_user.Length > 0 ? _user : "script-user")}, like the others of this router");
+        }
+        else
+        {
+            _user = user;
+        }
+
+        if (key == "notify" && kind == "GROUP")
+        {
+            file.Note(statement, "is called with INSTANCE and the first router's name, in place of GROUP and the group's");
+        }
+
+        _entries.Add((key, KeepalivedFile.Texts(KeepalivedFile.Command(statement.Value))));
+        if (key == "notify")
+        {
+            _entries.Add(("notify-form", HoconWriter.Text("keepalived")));
+        }
+    }
+
+    /// <summary>Returns the notify keys to add to the router definition.</summary>
+    public IEnumerable<(string, HoconValue)> Entries() =>
+        _user.Length > 0 ? _entries.Append(("notify-user", HoconWriter.Text(_user))) : _entries;
+}

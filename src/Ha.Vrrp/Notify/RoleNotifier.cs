@@ -1,0 +1,120 @@
+using System.Globalization;
+using System.Threading.Channels;
+using Ha.Resources.Agents;
+using Ha.Resources.Linux.Processes;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Track;
+
+namespace Ha.Vrrp.Notify;
+
+/// <summary>Runs notify scripts and sends alerts on role changes. A router's scripts run in order: each starts after
+/// the previous one has exited or timed out.</summary>
+public sealed class RoleNotifier : IAsyncDisposable
+{
+    // The queue size per router. Further notifications are dropped and logged.
+    private const int MaxQueued = 256;
+
+    private readonly VrrpPlan _plan;
+    private readonly Action<string> _log;
+    private readonly Channel<RoleChange>[] _programs;
+    private readonly RoleAlerts _alerts;
+    private readonly List<Task> _running = [];
+
+    /// <summary>Starts the background tasks.</summary>
+    /// <param name="plan">The routers and their recipients.</param>
+    /// <param name="host">This host's name.</param>
+    /// <param name="log">Writes a log message.</param>
+    public RoleNotifier(VrrpPlan plan, string host, Action<string> log)
+    {
+        (_plan, _log) = (plan, log);
+        _alerts = new RoleAlerts(plan.Alerts, host, log);
+        _programs = [.. plan.Routers.Select(_ => Channel.CreateBounded<RoleChange>(MaxQueued))];
+        for (var router = 0; router < _programs.Length; router++)
+        {
+            if (HasNotifyScript(plan.Routers[router].Source))
+            {
+                _running.Add(CallInOrder(plan.Routers[router].Source, _programs[router].Reader));
+            }
+        }
+    }
+
+    /// <summary>Queues a role change for the router's scripts and the alert recipients without blocking.</summary>
+    public void Enqueue(int router, RoleChange change)
+    {
+        if (HasNotifyScript(_plan.Routers[router].Source) && !_programs[router].Writer.TryWrite(change))
+        {
+            _log($"notify of '{change.Router}' is {MaxQueued} calls behind; this one is lost: {change}");
+        }
+
+        _alerts.Enqueue(change);
+    }
+
+    /// <summary>Waits until all queued scripts and alerts have finished.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var channel in _programs)
+        {
+            channel.Writer.Complete();
+        }
+
+        await Task.WhenAll(_running);
+        await _alerts.DisposeAsync();
+    }
+
+    private async Task CallInOrder(VrrpRouter router, ChannelReader<RoleChange> changes)
+    {
+        await foreach (var change in changes.ReadAllAsync())
+        {
+            foreach (var command in CommandsOf(router, change))
+            {
+                if (await Call(router, command) is { Length: > 0 } problem)
+                {
+                    _log($"notify of '{change.Router}' ({RoleChange.RoleName(change.From)} to {RoleChange.RoleName(change.To)}): {problem}");
+                }
+            }
+        }
+    }
+
+    private static bool HasNotifyScript(VrrpRouter router) => !router.Notify.IsEmpty || router.NotifyOf.Count > 0;
+
+    // The script for the specific role runs first, then the general notify script.
+    private static IEnumerable<IReadOnlyList<string>> CommandsOf(VrrpRouter router, RoleChange change)
+    {
+        var role = RoleChange.RoleName(change.To);
+        if (router.NotifyOf.TryGetValue(role, out var own))
+        {
+            yield return [.. own];
+        }
+
+        var priority = change.Priority.ToString(CultureInfo.InvariantCulture);
+        if (!router.Notify.IsEmpty)
+        {
+            yield return router.IsNotifiedAsKeepalived
+                ? [.. router.Notify, "INSTANCE", change.Router, KeepalivedWord(role), priority]
+                : [.. router.Notify, change.Router, RoleChange.RoleName(change.From), role, priority];
+        }
+    }
+
+    private static string KeepalivedWord(string role) => role switch
+    {
+        "active" => "MASTER",
+        "backup" => "BACKUP",
+        "fault" => "FAULT",
+        _ => "STOP",
+    };
+
+    private static async Task<string> Call(VrrpRouter router, IReadOnlyList<string> words)
+    {
+        if (ScriptAccount.Prepare(router.NotifyUser, words, out var command) is { Length: > 0 } refusal)
+        {
+            return refusal;
+        }
+
+        var end = await ChildProcess.Run(
+            command[0], command, NotifyEnvironment.Plain, "", router.NotifyTimeout, CancellationToken.None, 1024);
+        return end.ExitCode == 0 ? ""
+            : end.SpawnError != 0 ? $"{words[0]} cannot be started: error {end.SpawnError}"
+            : end.TimedOut ? $"killed after {router.NotifyTimeout.TotalSeconds} s"
+            : $"ended with {end.ExitCode}: {SafeText.Of(end.Errors.Trim())}";
+    }
+}

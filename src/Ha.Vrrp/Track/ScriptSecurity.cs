@@ -1,0 +1,82 @@
+using Ha.Hocon;
+
+namespace Ha.Vrrp.Track;
+
+/// <summary>Checks that only root can modify a command that is about to run as root: the executable, any script passed
+/// to an interpreter, and every directory on their paths.</summary>
+internal static class ScriptSecurity
+{
+    private const int MaxLinks = 40;
+
+    // For these programs, the files named in the arguments are checked too.
+    private static readonly string[] s_interpreters =
+        ["sh", "bash", "dash", "ash", "ksh", "zsh", "env", "perl", "python", "ruby", "php", "node"];
+
+    /// <summary>Returns a description of the first path that a non-root user can modify, or null if there is
+    /// none.</summary>
+    /// <param name="command">The executable's absolute path, followed by its arguments.</param>
+    public static string? Problem(IReadOnlyList<string> command)
+    {
+        var name = Path.GetFileName(command[0]).TrimEnd([.. "0123456789."]);
+        var files = s_interpreters.Contains(name, StringComparer.Ordinal)
+            ? command.Where(word => word.StartsWith('/') && File.Exists(word))
+            : [command[0]];
+        return files.Select(ProblemOf).FirstOrDefault(problem => problem is not null);
+    }
+
+    private static string? ProblemOf(string path)
+    {
+        var links = 0;
+        var done = "/";
+        var rest = new Stack<string>(path.Split('/', StringSplitOptions.RemoveEmptyEntries).Reverse());
+        while (rest.TryPop(out var name))
+        {
+            if (name is "." or "..")
+            {
+                done = name is "." ? done : Path.GetDirectoryName(done) ?? "/";
+                continue;
+            }
+
+            var next = Path.Combine(done, name);
+            if (FileStat.Of(next) is not { } facts)
+            {
+                // A missing file is not a security problem, and running it reports its own error.
+                return null;
+            }
+
+            if (WriterOf(facts) is { } writer)
+            {
+                return $"{next} can be changed by {writer}";
+            }
+
+            if (facts.Kind != FileKind.Link)
+            {
+                done = next;
+                continue;
+            }
+
+            var target = new FileInfo(next).LinkTarget ?? "";
+            if (++links > MaxLinks)
+            {
+                return $"{path} leads through too many links";
+            }
+
+            done = target.StartsWith('/') ? "/" : done;
+            foreach (var part in target.Split('/', StringSplitOptions.RemoveEmptyEntries).Reverse())
+            {
+                rest.Push(part);
+            }
+        }
+
+        return null;
+    }
+
+    // A sticky directory such as /tmp is safe: any user can create files in it, but cannot replace those of others.
+    private static string? WriterOf(FileStat facts) =>
+        facts.UserId != 0 ? $"user {facts.UserId}"
+        : facts.Kind == FileKind.Link ? null
+        : facts.Kind == FileKind.Folder && (facts.Mode & UnixFileMode.StickyBit) != 0 ? null
+        : (facts.Mode & UnixFileMode.OtherWrite) != 0 ? "everybody"
+        : (facts.Mode & UnixFileMode.GroupWrite) != 0 && facts.GroupId != 0 ? $"group {facts.GroupId}"
+        : null;
+}

@@ -1,0 +1,27 @@
+using Ha.Actors.Replication;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
+using Ha.Node.Events;
+
+namespace Ha.Tests.Node;
+
+public sealed class MembershipEventsTests
+{
+    [Fact]
+    public void A_node_that_was_away_tells_of_its_own_end_what_the_others_tell()
+    {
+        CibChange[] changes = [Epoch("n1", "n2"), new CibChange.LeaveNode("n2", 1), Epoch("n1"), Epoch("n1", "n2")];
+        var (there, known) = (new MembershipEvents(), Cib.Empty);
+        var told = changes.Select(change => there.Of(change).Select(news => news.Text)).Select(news => string.Join(", ", news));
+        Assert.Equal(["", "", "", "n2 joined"], told);
+
+        // It ended when its word was on its disk, and reads the rest when it is back.
+        known = changes.Take(2).Aggregate(known, (cib, change) => CibChanges.Apply(cib, change).Cib);
+        var back = new MembershipEvents();
+        back.Begin(known.Status, [new CommittedChange(1, 9, "", "", new CibChange.CheckDigest(), "")]);
+        Assert.Equal(["", "n2 joined"], changes.Skip(2).Select(change => string.Join(", ", back.Of(change).Select(news => news.Text))));
+    }
+
+    private static CibChange.StartEpoch Epoch(params string[] nodes) => new(
+        1, nodes.Select(node => new EpochMember(node, $"i-{node}")).ToValueList(), ["n1", "n2"], "n1", [], 1);
+}
