@@ -81,13 +81,13 @@ internal sealed class WebTokenStore(string path)
     /// <returns>An error message; empty on success.</returns>
     public string Write(IEnumerable<WebToken> tokens) => PrivateFile.Write(
         path, JsonSerializer.SerializeToUtf8Bytes(
-            tokens.OrderBy(token => token.Name, StringComparer.Ordinal).ToArray(), TokenJson.Default.PageTokenArray));
+            tokens.OrderBy(token => token.Name, StringComparer.Ordinal).ToArray(), TokenJson.Default.WebTokenArray));
 
     private static WebToken[] Parse(byte[] bytes)
     {
         try
         {
-            return JsonSerializer.Deserialize(bytes, TokenJson.Default.PageTokenArray) ?? [];
+            return JsonSerializer.Deserialize(bytes, TokenJson.Default.WebTokenArray) ?? [];
         }
         catch (JsonException e)
         {
