@@ -34,8 +34,6 @@ namespace Ha.Actors.Replication;
 /// </remarks>
 internal static class CommitMachine
 {
-    private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
-
     private static readonly Func<ClusterMessage.Append, object?, LogEntry> s_entryOf = static (message, _) => new(
         message.Index, message.Epoch, message.RequestId, message.Principal, message.Change, ReplicaLog.HashOf(
             new LogHash(message.Before), message.Index, message.Epoch, message.RequestId, message.Principal,
@@ -63,25 +61,8 @@ internal static class CommitMachine
             .ToValueList();
         var start = new CibChange.StartEpoch(
             working.Epoch, members, (state.Quorum?.Nodes ?? []).Select(state.NameOf).ToValueList(),
-            state.NameOf(CoordinatorOf(state, working)), working.FenceBasis, ClockOf(step, state));
+            state.NameOf(CoordinatorOf(state, working)), working.FenceBasis, ClusterClock.ClockOf(step, state));
         return AssignIndex(step, next, $"epoch-{working.Epoch}", step.Config.Self, CibCodec.Encode(start));
-    }
-
-    /// <summary>Accepts a change from a local client. The change waits until it is committed or its deadline passes,
-    /// across epochs if necessary.</summary>
-    public static ReplicaState OnPropose(StepContext step, ReplicaState state, ReplicaInput.Propose propose)
-    {
-        var waiting = new WaitingProposal(
-            propose.RequestId, propose.Principal, propose.Change, propose.DeadlineAt, WasSent: false)
-        {
-            OnlyInEpoch = propose.OnlyInEpoch,
-        };
-        if (TryAnswer(step, state, waiting) || TryFailStale(step, state, waiting))
-        {
-            return state;
-        }
-
-        return SendWaiting(step, state with { Waiting = state.Waiting.SetItem(waiting.RequestId, waiting) }, waiting);
     }
 
     /// <summary>On the leader, assigns the next log index to a change that a member forwarded. Other nodes ignore the
@@ -151,7 +132,7 @@ internal static class CommitMachine
         && ((ReplicaPhase.Working)state.Phase).Start?.Coordinator == step.Config.Self;
 
     /// <summary>Assigns the next log index to a change and multicasts the entry. Runs only on the leader.</summary>
-    private static ReplicaState AssignIndex(
+    public static ReplicaState AssignIndex(
         StepContext step, ReplicaState state, string requestId, string principal, ReadOnlyMemory<byte> change)
     {
         var working = (ReplicaPhase.Working)state.Phase;
@@ -284,15 +265,12 @@ internal static class CommitMachine
             // A change that was sent may still be committed later, so it must not be reported as failed.
             step.Answer(waiting.RequestId, waiting.WasSent
                 ? new ChangeOutcome.Unknown(waiting.RequestId)
-                : new ChangeOutcome.Fail(WhyNot(state)) { IsLate = true });
+                : new ChangeOutcome.Fail(ClientProposals.WhyNot(state)) { IsLate = true });
             state = state with { Waiting = state.Waiting.Remove(waiting.RequestId) };
         }
 
         return Persist(step, state);
     }
-
-    private static string WhyNot(ReplicaState state) =>
-        state.Epoch is EpochState.Inactive inactive ? $"no change can be committed here: {inactive.Reason}" : "too late";
 
     // Group commit: only one batch is written at a time, and entries that arrive meanwhile go into the next batch.
     private static ReplicaState Persist(StepContext step, ReplicaState state) =>
@@ -408,20 +386,21 @@ internal static class CommitMachine
 
         var clock = changes.Select(committed => committed.Change).OfType<CibChange.StartEpoch>()
             .Where(start => start.Epoch == working.Epoch)
-            .Select(start => (TimeSpan?)ClockAfter(step, state, start)).LastOrDefault() ?? state.Clock;
+            .Select(start => (TimeSpan?)ClusterClock.ClockAfter(step, state, start)).LastOrDefault() ?? state.Clock;
         var hasStarted = ((ReplicaPhase.Working)state.Phase).Start is null && working.Start is not null;
         // Publish the new state before answering, so that a client that gets Ok can read its own change.
         var next = state with { Log = log, Phase = working, Compared = compared, Clock = clock };
         step.PublishState(changes.ToValueList());
         foreach (var waiting in next.Waiting.Values.ToList())
         {
-            if (TryAnswer(step, next, waiting) || (hasStarted && TryFailStale(step, next, waiting)))
+            if (ClientProposals.TryAnswer(step, next, waiting)
+                || (hasStarted && ClientProposals.TryFailStale(step, next, waiting)))
             {
                 next = next with { Waiting = next.Waiting.Remove(waiting.RequestId) };
             }
             else if (hasStarted)
             {
-                next = SendWaiting(step, next, waiting);
+                next = ClientProposals.SendWaiting(step, next, waiting);
             }
         }
 
@@ -447,56 +426,6 @@ internal static class CommitMachine
         return FormationMachine.Gather(step, next, working.View);
     }
 
-    /// <summary>Answers a proposal if its entry is committed and this node is active. Returns true if it was
-    /// answered.</summary>
-    private static bool TryAnswer(StepContext step, ReplicaState state, WaitingProposal waiting)
-    {
-        if (!state.Log.Requests.TryGetValue(waiting.RequestId, out var index)
-            || index > state.Log.CommitIndex
-            || state.Epoch is not EpochState.Active active)
-        {
-            return false;
-        }
-
-        step.Answer(waiting.RequestId, state.Log.Refusals.TryGetValue(index, out var refusal)
-            ? new ChangeOutcome.Fail(refusal)
-            : new ChangeOutcome.Ok(active.Number, index));
-        return true;
-    }
-
-    // Fails a proposal that is restricted to an epoch that has ended and that is not in the log. Such a change can
-    // never be committed. Returns true if the proposal was answered.
-    private static bool TryFailStale(StepContext step, ReplicaState state, WaitingProposal waiting)
-    {
-        if (waiting.OnlyInEpoch == 0 || state.Log.Requests.ContainsKey(waiting.RequestId)
-            || (state.Phase is ReplicaPhase.Working working && working.Epoch == waiting.OnlyInEpoch))
-        {
-            return false;
-        }
-
-        step.Answer(waiting.RequestId, new ChangeOutcome.Fail("its epoch is over") { IsLate = true });
-        return true;
-    }
-
-    private static ReplicaState SendWaiting(StepContext step, ReplicaState state, WaitingProposal waiting)
-    {
-        if (state.Phase is not ReplicaPhase.Working { Start: not null } working
-            || state.Log.Requests.ContainsKey(waiting.RequestId))
-        {
-            return state;
-        }
-
-        var sent = state with { Waiting = state.Waiting.SetItem(waiting.RequestId, waiting with { WasSent = true }) };
-        if (working.Leader == state.Local!.Value.NodeId)
-        {
-            return AssignIndex(step, sent, waiting.RequestId, waiting.Principal, waiting.Change);
-        }
-
-        step.Send(new ClusterMessage.Operation(
-            working.View.Key, working.Epoch, waiting.RequestId, waiting.Principal, waiting.Change));
-        return sent;
-    }
-
     // Chooses the coordinator: the node that has been a member the longest according to the base, with ties going to
     // the lowest node ID.
     private static uint CoordinatorOf(ReplicaState state, ReplicaPhase.Working working)
@@ -508,35 +437,6 @@ internal static class CommitMachine
                 : long.MaxValue)
             .ThenBy(node => node)
             .First();
-    }
-
-    // Returns the offset of the cluster clock after an epoch starts. The start entry has only whole seconds, so a node
-    // whose clock is within a second of it keeps its own offset. Otherwise rounding errors would add up to half an hour
-    // over thousands of epochs.
-    private static TimeSpan ClockAfter(StepContext step, ReplicaState state, CibChange.StartEpoch start)
-    {
-        var named = MiddleOf(start.At) - step.Now;
-        return state.Clock is { } clock && (clock - named).Duration() <= s_second ? clock : named;
-    }
-
-    /// <summary>Returns the middle of the given second, which is the best estimate of a time that was truncated to
-    /// whole seconds.</summary>
-    public static TimeSpan MiddleOf(long second) => TimeSpan.FromSeconds(second) + (s_second / 2);
-
-    // Returns the cluster time for a new epoch. The clock continues from the previous epoch. After a full cluster
-    // restart it is this host's wall clock, but never earlier than the membership times in the log. A wrong or jumping
-    // wall clock therefore expires nothing and causes no fencing.
-    private static long ClockOf(StepContext step, ReplicaState state)
-    {
-        if (state.Clock is { } clock)
-        {
-            return (long)(clock + step.Now).TotalSeconds;
-        }
-
-        var nodes = BaseState(state).Status.Nodes;
-        return Math.Max(
-            step.Config.WallSeconds(step.Now),
-            nodes.SelectMany(node => (long[])[node.MemberSince, node.ProcessSince]).DefaultIfEmpty(0).Max());
     }
 
     /// <summary>Returns the CIB with all log entries applied, including uncommitted ones.</summary>

@@ -44,7 +44,7 @@ internal static class FormationMachine
     /// is out of date.</remarks>
     public static ReplicaState Gather(StepContext step, ReplicaState state, LinkView view)
     {
-        step.Send(StatusOf(step, state, view, isQuestion: true));
+        step.Send(FormationChecks.StatusOf(step, state, view, isQuestion: true));
         var known = state.Phase is ReplicaPhase.Gathering before && before.View.Key == view.Key
             ? before.Statuses.SetItems(state.PendingStatuses)
             : state.PendingStatuses;
@@ -54,7 +54,7 @@ internal static class FormationMachine
             PendingStatuses = ImmutableSortedDictionary<uint, ClusterMessage.Status>.Empty,
             Phase = new ReplicaPhase.Gathering(
                 view, known.RemoveRange(known.Where(heard => heard.Value.View != view.Key
-                    || IsFromOtherCluster(state, heard.Value)).Select(heard => heard.Key)),
+                    || FormationChecks.IsFromOtherCluster(state, heard.Value)).Select(heard => heard.Key)),
                 step.Now, [], null, step.Now),
         };
     }
@@ -67,7 +67,7 @@ internal static class FormationMachine
         // A node that has just started takes the cluster clock from the first peer that has it.
         if (before.Clock is null && message.Seconds > 0)
         {
-            before = before with { Clock = CommitMachine.MiddleOf(message.Seconds) - step.Now };
+            before = before with { Clock = ClusterClock.MiddleOf(message.Seconds) - step.Now };
         }
 
         var state = before with { PendingStatuses = before.PendingStatuses.SetItem(sender, message) };
@@ -83,7 +83,7 @@ internal static class FormationMachine
             return state;
         }
 
-        if (IsFromOtherCluster(state, message))
+        if (FormationChecks.IsFromOtherCluster(state, message))
         {
             step.Log(
                 LogLevel.WarningLevel,
@@ -96,12 +96,13 @@ internal static class FormationMachine
         {
             // The sender needs a new epoch (it was late, restarted or missed an entry), unless it is part of the
             // formation in progress.
-            return IsParticipant(state.Phase, sender) ? state : OnEpochRequest(step, state, view, sender, message);
+            return FormationChecks.IsParticipant(state.Phase, sender) ? state : OnEpochRequest(
+                step, state, view, sender, message);
         }
 
         if (message.IsQuestion && sender != state.Local?.NodeId && gathering.Statuses.ContainsKey(sender))
         {
-            step.Send(StatusOf(step, state, view, isQuestion: false));
+            step.Send(FormationChecks.StatusOf(step, state, view, isQuestion: false));
         }
 
         var next = before with
@@ -216,16 +217,17 @@ internal static class FormationMachine
     public static ReplicaState OnPromise(
         StepContext step, ReplicaState state, uint sender, ClusterMessage.Promise message)
     {
-        if (state.Phase is not ReplicaPhase.Promising promising || !Matches(promising, message.View, message.Epoch)
+        if (state.Phase is not ReplicaPhase.Promising promising || !FormationChecks.Matches(
+            promising, message.View, message.Epoch)
             || message.Proposer != promising.Proposer)
         {
             return state;
         }
 
         var next = promising with { Promises = promising.Promises.SetItem(sender, message) };
-        if (IsProposer(state, next) && next.Participants.All(next.Promises.ContainsKey))
+        if (FormationChecks.IsProposer(state, next) && next.Participants.All(next.Promises.ContainsKey))
         {
-            step.Send(CloseOf(next));
+            step.Send(FormationChecks.CloseOf(next));
         }
 
         return state with { Phase = next };
@@ -234,8 +236,10 @@ internal static class FormationMachine
     /// <summary>On the proposer, retries with a higher epoch after a refusal.</summary>
     public static ReplicaState OnRefusal(StepContext step, ReplicaState state, ClusterMessage.Refuse message)
     {
-        if (state.Phase is ReplicaPhase.Promising promising && Matches(promising, message.View, message.Epoch)
-            && IsProposer(state, promising) && message.Promised >= Math.Max(promising.Epoch, promising.RetryEpoch))
+        if (state.Phase is ReplicaPhase.Promising promising && FormationChecks.Matches(
+            promising, message.View, message.Epoch)
+            && FormationChecks.IsProposer(state, promising) && message.Promised >= Math.Max(
+                promising.Epoch, promising.RetryEpoch))
         {
             if (promising.Tries >= MaxAttempts)
             {
@@ -265,7 +269,8 @@ internal static class FormationMachine
             return Gather(step, state, view);
         }
 
-        if (state.Phase is not ReplicaPhase.Promising heard || !Matches(heard, message.View, message.Epoch)
+        if (state.Phase is not ReplicaPhase.Promising heard || !FormationChecks.Matches(
+            heard, message.View, message.Epoch)
             || sender != heard.Proposer)
         {
             return state;
@@ -287,7 +292,7 @@ internal static class FormationMachine
                 promise => new ClusterMessage.Promise(
                     message.View, message.Epoch, sender, promise.Incarnation, promise.Log)),
         };
-        if (!MayClose(state, promising))
+        if (!FormationChecks.MayClose(state, promising))
         {
             step.Log(LogLevel.WarningLevel, $"epoch {promising.Epoch} was closed without enough promises; trying again");
             return Gather(step, state, promising.View);
@@ -309,10 +314,10 @@ internal static class FormationMachine
                     : state;
                 return Decide(step, resent);
             case ReplicaPhase.Promising promising when step.Now - promising.Since >= step.Config.StatusTimeout:
-                if (IsProposer(state, promising) && MayClose(state, promising)
+                if (FormationChecks.IsProposer(state, promising) && FormationChecks.MayClose(state, promising)
                     && step.Now - promising.Since < step.Config.StatusTimeout * 2)
                 {
-                    step.Send(CloseOf(promising));
+                    step.Send(FormationChecks.CloseOf(promising));
                     return state;
                 }
 
@@ -453,7 +458,7 @@ internal static class FormationMachine
 
     private static ReplicaState Resend(StepContext step, ReplicaState state, ReplicaPhase.Gathering gathering)
     {
-        step.Send(StatusOf(step, state, gathering.View, isQuestion: true));
+        step.Send(FormationChecks.StatusOf(step, state, gathering.View, isQuestion: true));
         return state with { Phase = gathering with { SentAt = step.Now } };
     }
 
@@ -493,47 +498,4 @@ internal static class FormationMachine
         var gathering = (ReplicaPhase.Gathering)next.Phase;
         return next with { Phase = gathering with { Statuses = gathering.Statuses.SetItem(sender, message) } };
     }
-
-    private static ClusterMessage.Close CloseOf(ReplicaPhase.Promising promising) => new(
-        promising.View.Key, promising.Epoch, promising.Promises
-            .Select(promise => new ClosedPromise(promise.Key, promise.Value.Incarnation, promise.Value.Log))
-            .ToValueList());
-
-    public static ClusterMessage.Status StatusOf(
-        StepContext step, ReplicaState state, LinkView view, bool isQuestion) => new(
-        view.Key, step.Config.Incarnation, state.Log.Meta.ClusterId, state.Log.Meta.Promised, state.Log.Position,
-        state.WasActive, state.Disk,
-        state is { Disk: DiskState.Failed, HasStoppedAll: true }
-            ? state.Log.Meta.FenceBasis.Add(step.Config.Self) : state.Log.Meta.FenceBasis,
-        isQuestion,
-        state.Clock is { } clock ? (long)(clock + step.Now).TotalSeconds : 0);
-
-    // Returns true if the sender belongs to a different cluster. A node that has never adopted an epoch's base belongs
-    // to no cluster yet, even if it has promised one.
-    private static bool IsFromOtherCluster(ReplicaState state, ClusterMessage.Status message) =>
-        state.Log.Meta.LogEpoch > 0 && message.Log.Epoch > 0
-        && message.ClusterId != state.Log.Meta.ClusterId;
-
-    private static bool IsParticipant(ReplicaPhase phase, uint sender) => phase switch
-    {
-        ReplicaPhase.Promising promising => promising.Participants.Contains(sender),
-        ReplicaPhase.Adopting adopting => adopting.Promises.ContainsKey(sender),
-        _ => false,
-    };
-
-    private static bool MayClose(ReplicaState state, ReplicaPhase.Promising promising) =>
-        VoteChecks.MayForm(state, PromisedVoters(promising), promising.FenceBasis)
-        || VoteChecks.HasAllVoters(state, [.. promising.Promises.Keys], promising.Promises.Any(promise =>
-            promise.Value.Log.Epoch > 0 && !promising.Learners.Contains(promise.Key)));
-
-    // Returns the nodes whose promises count as votes. A learner may have lost earlier promises and entries, so its
-    // promise proves nothing about earlier epochs.
-    private static List<uint> PromisedVoters(ReplicaPhase.Promising promising) =>
-        [.. promising.Promises.Keys.Where(node => !promising.Learners.Contains(node))];
-
-    private static bool IsProposer(ReplicaState state, ReplicaPhase.Promising promising) =>
-        state.Local?.NodeId == promising.Proposer;
-
-    private static bool Matches(ReplicaPhase.Promising promising, string view, long epoch) =>
-        promising.View.Key == view && promising.Epoch == epoch;
 }

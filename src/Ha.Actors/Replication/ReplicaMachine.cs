@@ -52,7 +52,7 @@ public static class ReplicaMachine
         {
             ReplicaInput.Engine { Event: var happened } => OnEngine(step, state, happened),
             ReplicaInput.Received received => OnMessage(step, state, received),
-            ReplicaInput.Propose propose => CommitMachine.OnPropose(step, state, propose),
+            ReplicaInput.Propose propose => ClientProposals.OnPropose(step, state, propose),
             ReplicaInput.Stored { Write: var write } => OnStored(step, state, write),
             ReplicaInput.StoreFailed failed => OnStoreFailed(step, state, failed),
             ReplicaInput.Reopened reopened => OnReopened(step, state, reopened),
@@ -242,7 +242,7 @@ public static class ReplicaMachine
         if (state.Phase.CurrentView is { IsQuorate: true } view)
         {
             // Report the failure, so that the other members form an epoch without this node.
-            step.Send(FormationMachine.StatusOf(
+            step.Send(FormationChecks.StatusOf(
                 step, state with { Disk = DiskState.Failed }, view, isQuestion: false));
         }
 

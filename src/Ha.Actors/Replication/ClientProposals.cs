@@ -1,0 +1,82 @@
+using System.Collections.Immutable;
+using Akka.Event;
+using Ha.Actors.Coordination;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
+
+namespace Ha.Actors.Replication;
+
+/// <summary>The client side of <see cref="CommitMachine"/>: forwards a local client's change to the leader, and answers
+/// the client once the outcome is known.</summary>
+internal static class ClientProposals
+{
+    /// <summary>Accepts a change from a local client. The change waits until it is committed or its deadline passes,
+    /// across epochs if necessary.</summary>
+    public static ReplicaState OnPropose(StepContext step, ReplicaState state, ReplicaInput.Propose propose)
+    {
+        var waiting = new WaitingProposal(
+            propose.RequestId, propose.Principal, propose.Change, propose.DeadlineAt, WasSent: false)
+        {
+            OnlyInEpoch = propose.OnlyInEpoch,
+        };
+        if (TryAnswer(step, state, waiting) || TryFailStale(step, state, waiting))
+        {
+            return state;
+        }
+
+        return SendWaiting(step, state with { Waiting = state.Waiting.SetItem(waiting.RequestId, waiting) }, waiting);
+    }
+
+    /// <summary>Answers a proposal if its entry is committed and this node is active. Returns true if it was
+    /// answered.</summary>
+    public static bool TryAnswer(StepContext step, ReplicaState state, WaitingProposal waiting)
+    {
+        if (!state.Log.Requests.TryGetValue(waiting.RequestId, out var index)
+            || index > state.Log.CommitIndex
+            || state.Epoch is not EpochState.Active active)
+        {
+            return false;
+        }
+
+        step.Answer(waiting.RequestId, state.Log.Refusals.TryGetValue(index, out var refusal)
+            ? new ChangeOutcome.Fail(refusal)
+            : new ChangeOutcome.Ok(active.Number, index));
+        return true;
+    }
+
+    // Fails a proposal that is restricted to an epoch that has ended and that is not in the log. Such a change can
+    // never be committed. Returns true if the proposal was answered.
+    public static bool TryFailStale(StepContext step, ReplicaState state, WaitingProposal waiting)
+    {
+        if (waiting.OnlyInEpoch == 0 || state.Log.Requests.ContainsKey(waiting.RequestId)
+            || (state.Phase is ReplicaPhase.Working working && working.Epoch == waiting.OnlyInEpoch))
+        {
+            return false;
+        }
+
+        step.Answer(waiting.RequestId, new ChangeOutcome.Fail("its epoch is over") { IsLate = true });
+        return true;
+    }
+
+    public static ReplicaState SendWaiting(StepContext step, ReplicaState state, WaitingProposal waiting)
+    {
+        if (state.Phase is not ReplicaPhase.Working { Start: not null } working
+            || state.Log.Requests.ContainsKey(waiting.RequestId))
+        {
+            return state;
+        }
+
+        var sent = state with { Waiting = state.Waiting.SetItem(waiting.RequestId, waiting with { WasSent = true }) };
+        if (working.Leader == state.Local!.Value.NodeId)
+        {
+            return CommitMachine.AssignIndex(step, sent, waiting.RequestId, waiting.Principal, waiting.Change);
+        }
+
+        step.Send(new ClusterMessage.Operation(
+            working.View.Key, working.Epoch, waiting.RequestId, waiting.Principal, waiting.Change));
+        return sent;
+    }
+
+    public static string WhyNot(ReplicaState state) =>
+        state.Epoch is EpochState.Inactive inactive ? $"no change can be committed here: {inactive.Reason}" : "too late";
+}

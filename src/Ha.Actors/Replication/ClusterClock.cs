@@ -1,0 +1,43 @@
+using System.Collections.Immutable;
+using Akka.Event;
+using Ha.Actors.Coordination;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
+
+namespace Ha.Actors.Replication;
+
+/// <summary>The cluster's clock. Each epoch's first entry carries it on from the previous epoch, so it does not depend
+/// on any host's wall clock after the first.</summary>
+internal static class ClusterClock
+{
+    private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
+
+    // Returns the offset of the cluster clock after an epoch starts. The start entry has only whole seconds, so a node
+    // whose clock is within a second of it keeps its own offset. Otherwise rounding errors would add up to half an hour
+    // over thousands of epochs.
+    public static TimeSpan ClockAfter(StepContext step, ReplicaState state, CibChange.StartEpoch start)
+    {
+        var named = MiddleOf(start.At) - step.Now;
+        return state.Clock is { } clock && (clock - named).Duration() <= s_second ? clock : named;
+    }
+
+    /// <summary>Returns the middle of the given second, which is the best estimate of a time that was truncated to
+    /// whole seconds.</summary>
+    public static TimeSpan MiddleOf(long second) => TimeSpan.FromSeconds(second) + (s_second / 2);
+
+    // Returns the cluster time for a new epoch. The clock continues from the previous epoch. After a full cluster
+    // restart it is this host's wall clock, but never earlier than the membership times in the log. A wrong or jumping
+    // wall clock therefore expires nothing and causes no fencing.
+    public static long ClockOf(StepContext step, ReplicaState state)
+    {
+        if (state.Clock is { } clock)
+        {
+            return (long)(clock + step.Now).TotalSeconds;
+        }
+
+        var nodes = BaseState(state).Status.Nodes;
+        return Math.Max(
+            step.Config.WallSeconds(step.Now),
+            nodes.SelectMany(node => (long[])[node.MemberSince, node.ProcessSince]).DefaultIfEmpty(0).Max());
+    }
+}

@@ -1,0 +1,53 @@
+using System.Collections.Immutable;
+using Akka.Event;
+using Ha.Hocon;
+using Ha.InformationBase.Model;
+
+namespace Ha.Actors.Replication;
+
+/// <summary>The predicates and message constructors of <see cref="FormationMachine"/>.</summary>
+internal static class FormationChecks
+{
+    public static ClusterMessage.Close CloseOf(ReplicaPhase.Promising promising) => new(
+        promising.View.Key, promising.Epoch, promising.Promises
+            .Select(promise => new ClosedPromise(promise.Key, promise.Value.Incarnation, promise.Value.Log))
+            .ToValueList());
+
+    public static ClusterMessage.Status StatusOf(
+        StepContext step, ReplicaState state, LinkView view, bool isQuestion) => new(
+        view.Key, step.Config.Incarnation, state.Log.Meta.ClusterId, state.Log.Meta.Promised, state.Log.Position,
+        state.WasActive, state.Disk,
+        state is { Disk: DiskState.Failed, HasStoppedAll: true }
+            ? state.Log.Meta.FenceBasis.Add(step.Config.Self) : state.Log.Meta.FenceBasis,
+        isQuestion,
+        state.Clock is { } clock ? (long)(clock + step.Now).TotalSeconds : 0);
+
+    // Returns true if the sender belongs to a different cluster. A node that has never adopted an epoch's base belongs
+    // to no cluster yet, even if it has promised one.
+    public static bool IsFromOtherCluster(ReplicaState state, ClusterMessage.Status message) =>
+        state.Log.Meta.LogEpoch > 0 && message.Log.Epoch > 0
+        && message.ClusterId != state.Log.Meta.ClusterId;
+
+    public static bool IsParticipant(ReplicaPhase phase, uint sender) => phase switch
+    {
+        ReplicaPhase.Promising promising => promising.Participants.Contains(sender),
+        ReplicaPhase.Adopting adopting => adopting.Promises.ContainsKey(sender),
+        _ => false,
+    };
+
+    public static bool MayClose(ReplicaState state, ReplicaPhase.Promising promising) =>
+        VoteChecks.MayForm(state, PromisedVoters(promising), promising.FenceBasis)
+        || VoteChecks.HasAllVoters(state, [.. promising.Promises.Keys], promising.Promises.Any(promise =>
+            promise.Value.Log.Epoch > 0 && !promising.Learners.Contains(promise.Key)));
+
+    // Returns the nodes whose promises count as votes. A learner may have lost earlier promises and entries, so its
+    // promise proves nothing about earlier epochs.
+    public static List<uint> PromisedVoters(ReplicaPhase.Promising promising) =>
+        [.. promising.Promises.Keys.Where(node => !promising.Learners.Contains(node))];
+
+    public static bool IsProposer(ReplicaState state, ReplicaPhase.Promising promising) =>
+        state.Local?.NodeId == promising.Proposer;
+
+    public static bool Matches(ReplicaPhase.Promising promising, string view, long epoch) =>
+        promising.View.Key == view && promising.Epoch == epoch;
+}
