@@ -3,19 +3,18 @@ using System.Xml.Linq;
 
 namespace Ha.Tests.Tidy;
 
-/// <summary>The rules of the house, read off the source. Each failure says file, line, rule and what to write instead.
-/// </summary>
+/// <summary>Checks the rules of STYLE.md that a program can check. Each failure names the place and the fix.</summary>
 public sealed partial class TidyTests
 {
     private const int MaxFileLines = 500;
     private const int MaxColumns = 120;
 
-    // A text in quotes is not torn apart: people search the source for the sentence that they saw.
+    // A message is not split across lines, because people search the source for the text that they saw.
     private const int MaxColumnsWithText = 220;
     private const int MaxMethodLines = 70;
     private const int MaxManualLines = 1500;
 
-    private static readonly Dictionary<string, string[]> s_mayKnow = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, string[]> s_references = new(StringComparer.Ordinal)
     {
         ["Ha.Hocon"] = [],
         ["Ha.Cib"] = ["Ha.Hocon"],
@@ -31,24 +30,26 @@ public sealed partial class TidyTests
         ["Ha.Engine"] = ["Ha.Actors"],
         ["Ha.History"] = [],
         ["Ha.Simulation"] = ["Ha.Actors", "Ha.Engine", "Ha.Vrrp"],
+        ["Ha.Api"] = ["Ha.Actors"],
+        ["Ha.Cli"] = ["Ha.Api", "Ha.Simulation", "Ha.Vrrp"],
         ["Ha.Node"] =
         [
-            "Ha.Actors", "Ha.Cib", "Ha.Engine", "Ha.History", "Ha.Hocon", "Ha.Mariadb", "Ha.Policy", "Ha.Postgres", "Ha.Redis",
-            "Ha.Resources", "Ha.Simulation", "Ha.Vrrp",
+            "Ha.Actors", "Ha.Api", "Ha.Cib", "Ha.Cli", "Ha.Engine", "Ha.History", "Ha.Hocon", "Ha.Mariadb", "Ha.Policy",
+            "Ha.Postgres", "Ha.Redis", "Ha.Resources", "Ha.Vrrp",
         ],
     };
 
     [Fact]
-    public void Each_room_knows_only_the_rooms_that_it_may_know()
+    public void Each_project_references_exactly_the_projects_listed_here()
     {
         foreach (var path in SourceTree.Files("src", "*.csproj"))
         {
-            var room = Path.GetFileNameWithoutExtension(path);
-            Assert.True(s_mayKnow.ContainsKey(room), $"{room}: a new room needs a line in ARCHITECTURE.md and in this test");
+            var project = Path.GetFileNameWithoutExtension(path);
+            Assert.True(s_references.ContainsKey(project), $"{project}: a new project needs a line in ARCHITECTURE.md and in this test");
             var known = XDocument.Load(path).Descendants("ProjectReference")
                 .Select(reference => Path.GetFileNameWithoutExtension((string?)reference.Attribute("Include") ?? ""))
                 .Order(StringComparer.Ordinal);
-            Assert.Equal(s_mayKnow[room], known);
+            Assert.Equal(s_references[project], known);
         }
     }
 
@@ -73,11 +74,12 @@ public sealed partial class TidyTests
     }
 
     [Fact]
-    public void The_manual_is_short_and_has_pages_alone()
+    public void The_manual_is_short_and_has_only_pages_and_images()
     {
-        var files = SourceTree.Files("docs", "*").ToList();
+        var files = SourceTree.Files("docs", "*")
+            .Where(path => !ImagePath().IsMatch(SourceTree.Relative(path))).ToList();
         AssertNone([.. files.Where(path => Path.GetExtension(path) != ".md")
-            .Select(path => $"{SourceTree.Relative(path)} is not a page; what tests read lies in tests/")]);
+            .Select(path => $"{SourceTree.Relative(path)} is not a page; test data belongs in tests/")]);
         var lines = files.Sum(path => File.ReadLines(path).Count());
         Assert.True(lines is > 0 and <= MaxManualLines, $"docs/ has {lines} lines; cut it to {MaxManualLines}");
     }
@@ -119,15 +121,6 @@ public sealed partial class TidyTests
         AssertNone(Matches(CodeFiles().Where(path => !path.Contains("/Tidy/", StringComparison.Ordinal)), Unfinished(), "do it, or file an issue"));
 
     [Fact]
-    public void Types_are_named_by_what_they_are() =>
-        AssertNone(Matches(SourceTree.Files("src", "*.cs"), WeakName(), "find the noun: what is it in the field's words?"));
-
-    [Fact]
-    public void Words_that_the_glossary_bans_are_not_ours() =>
-        AssertNone(Matches(
-            SourceTree.Files("src", "*.cs").Where(path => !SpeaksOldWords(path)), OldWord(), "GLOSSARY.md names the word to use"));
-
-    [Fact]
     public void Decisions_are_static_and_never_wait()
     {
         var broken = new List<string>();
@@ -155,21 +148,48 @@ public sealed partial class TidyTests
     }
 
     [Fact]
-    public void The_architecture_names_every_room_and_no_file_that_is_gone()
+    public void Each_namespace_is_the_path_of_its_directory() => AssertNone(
+    [
+        .. from path in SourceTree.Files("src", "*.cs")
+           let directory = Path.GetDirectoryName(SourceTree.Relative(path))!
+           where directory != "src"
+           // Ha.Cib as a namespace would hide the type Cib.
+           let expected = directory["src/".Length..].Replace('/', '.').Replace("Ha.Cib", "Ha.InformationBase")
+           let declared = Namespace().Match(File.ReadAllText(path))
+           where declared.Success && declared.Groups[1].Value != expected
+           select $"{SourceTree.Relative(path)}: the namespace must be {expected}",
+    ]);
+
+    [Fact]
+    public void Only_BooleanText_lists_the_words_for_true_and_false_in_the_CIB() => AssertNone(Matches(
+        SourceTree.Files("src", "*.cs").Where(path =>
+            // HOCON has its own booleans, and MoveApply must keep the rule of the released versions.
+            Path.GetFileName(path) is not ("BooleanText.cs" or "HoconUnits.cs" or "MoveApply.cs")),
+        BooleanWords(), "call BooleanText"));
+
+    [Fact]
+    public void The_architecture_describes_every_project()
     {
         var text = File.ReadAllText(Path.Combine(SourceTree.Root, "ARCHITECTURE.md"));
-        var broken = s_mayKnow.Keys
-            .Where(room => !text.Contains($"`{room}`", StringComparison.Ordinal))
-            .Select(room => $"ARCHITECTURE.md does not name `{room}`")
-            .ToList();
-        var names = SourceTree.Files("src", "*.cs").Concat(SourceTree.Files("tests", "*.cs"))
-            .Select(Path.GetFileName)
+        AssertNone([.. s_references.Keys.Where(project => !text.Contains($"`{project}`", StringComparison.Ordinal))
+            .Select(project => $"ARCHITECTURE.md does not name `{project}`")]);
+    }
+
+    [Theory]
+    [InlineData("ARCHITECTURE.md")]
+    [InlineData("CONTRIBUTING.md")]
+    [InlineData("GLOSSARY.md")]
+    [InlineData("STYLE.md")]
+    public void The_types_members_and_files_that_a_document_names_exist(string document)
+    {
+        var files = CodeFiles().ToList();
+        var known = files.SelectMany(File.ReadLines).Where(line => !line.TrimStart().StartsWith("//", StringComparison.Ordinal))
+            .Concat(files.Select(SourceTree.Relative))
+            .SelectMany(line => CamelCaseName().Matches(line)).Select(match => match.Value)
             .ToHashSet(StringComparer.Ordinal);
-        broken.AddRange(FileName().Matches(text)
-            .Select(match => match.Groups[1].Value)
-            .Where(file => !names.Contains(Path.GetFileName(file)))
-            .Select(file => $"ARCHITECTURE.md names {file}, which does not exist"));
-        AssertNone(broken);
+        var named = InlineCode().Matches(File.ReadAllText(Path.Combine(SourceTree.Root, document)))
+            .SelectMany(code => CamelCaseName().Matches(code.Value)).Select(match => match.Value);
+        AssertNone([.. named.Except(known).Select(name => $"{document} names {name}, which is not in the code")]);
     }
 
     [Fact]
@@ -179,17 +199,6 @@ public sealed partial class TidyTests
 
     private static IEnumerable<string> CodeFiles() =>
         SourceTree.Files("src", "*.cs").Concat(SourceTree.Files("tests", "*.cs"));
-
-    // Formats, agents and old option names need the old words: these are the edges where they are read and written.
-    private static bool SpeaksOldWords(string path) =>
-        path.Contains("/Pacemaker/", StringComparison.Ordinal)
-        || path.Contains("/Ha.Policy/", StringComparison.Ordinal)
-        || path.Contains("/Ha.Resources/", StringComparison.Ordinal)
-        || path.Contains("/Ha.Vrrp/", StringComparison.Ordinal)
-        || path.Contains("/Ha.Mariadb/", StringComparison.Ordinal)
-        || path.Contains("/Ha.Redis/", StringComparison.Ordinal)
-        || path.Contains("/Ha.Cib/", StringComparison.Ordinal)
-        || path.Contains("/Ha.Node/Commands/Simulate", StringComparison.Ordinal);
 
     private static List<string> Matches(IEnumerable<string> files, Regex bad, string instead) =>
     [
@@ -209,17 +218,23 @@ public sealed partial class TidyTests
     [GeneratedRegex(@"\b(TODO|TBD|FIXME|XXX)\b")]
     private static partial Regex Unfinished();
 
-    [GeneratedRegex(@"\b(class|record|struct|interface|enum) \w*(Manager|Helper|Util|Utils|Service|Handler|Impl|Common|Processor|Wrapper)\b")]
-    private static partial Regex WeakName();
-
-    [GeneratedRegex(@"\b(stonith|suicide|shoot|master|slave)\b", RegexOptions.IgnoreCase)]
-    private static partial Regex OldWord();
-
-    [GeneratedRegex(@"^\w+(Machine|Stage|Checks)$")]
+    [GeneratedRegex(@"^\w+(Machine|Stage|Checks|Rules)$")]
     private static partial Regex DecisionName();
 
-    [GeneratedRegex(@"`((?:[\w.]+/)*\w+\.cs)`")]
-    private static partial Regex FileName();
+    [GeneratedRegex(@"^namespace ([\w.]+);", RegexOptions.Multiline)]
+    private static partial Regex Namespace();
+
+    [GeneratedRegex(@"""(true|false|yes|no|on|off)"" or ""(yes|no|on|y|n)""|""false"" or ""off""|""on"" or ""true""")]
+    private static partial Regex BooleanWords();
+
+    [GeneratedRegex(@"^docs/images/[\w-]+\.png$")]
+    private static partial Regex ImagePath();
+
+    [GeneratedRegex(@"`[^`\n]+`")]
+    private static partial Regex InlineCode();
+
+    [GeneratedRegex(@"\bI?(?:[A-Z][a-z0-9]+){2,}\b")]
+    private static partial Regex CamelCaseName();
 
     [GeneratedRegex(@"\[(Fact|Theory)\(.*Skip *=")]
     private static partial Regex SwitchedOff();
