@@ -86,7 +86,7 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
     private static ClusterFileInput Of(
         IReadOnlyList<(string File, byte[] Bytes)> parts, IHoconFiles files, HoconEnvironment environment,
         AgentCatalog agents) =>
-        new(ClusterFileReader.Read(parts, files, environment, agents.FileRules), BomText.Of(parts[0].Bytes), "");
+        new(ClusterFileReader.Read(parts, files, environment, agents.Validation), BomText.Of(parts[0].Bytes), "");
 
     private static ClusterFileInput Unreadable(string error) => new(null, "", error);
 

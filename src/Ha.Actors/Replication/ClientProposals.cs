@@ -1,7 +1,3 @@
-using System.Collections.Immutable;
-using Akka.Event;
-using Ha.Actors.Coordination;
-using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;

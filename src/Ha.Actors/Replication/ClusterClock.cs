@@ -1,7 +1,3 @@
-using System.Collections.Immutable;
-using Akka.Event;
-using Ha.Actors.Coordination;
-using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
@@ -35,7 +31,7 @@ internal static class ClusterClock
             return (long)(clock + step.Now).TotalSeconds;
         }
 
-        var nodes = BaseState(state).Status.Nodes;
+        var nodes = CommitMachine.BaseState(state).Status.Nodes;
         return Math.Max(
             step.Config.WallSeconds(step.Now),
             nodes.SelectMany(node => (long[])[node.MemberSince, node.ProcessSince]).DefaultIfEmpty(0).Max());

@@ -1,6 +1,3 @@
-using System.Collections.Immutable;
-using Akka.Event;
-using Ha.Hocon;
 using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Akka.Event;
-using Ha.Hocon;
 using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;

@@ -24,7 +24,7 @@ public static class ClusterFileReader
     /// <param name="agents">Additional agent-specific checks; null for none.</param>
     public static ClusterFile Read(
         IReadOnlyList<(string File, byte[] Bytes)> parts, IHoconFiles? files = null,
-            HoconEnvironment? environment = null, AgentFileRules? agents = null)
+            HoconEnvironment? environment = null, AgentValidation? agents = null)
     {
         var document = HoconDocument.ParseAll(
             [.. parts.Select(part => (part.File, NormalizeLineEndings(part.Bytes)))], files, environment);
@@ -76,7 +76,7 @@ public static class ClusterFileReader
 
     /// <summary>Reads a configuration from a single string.</summary>
     public static ClusterFile ReadText(
-        string text, string file = "cluster.conf", AgentFileRules? agents = null) =>
+        string text, string file = "cluster.conf", AgentValidation? agents = null) =>
         Read([(file, System.Text.Encoding.UTF8.GetBytes(text))], agents: agents);
 
     // True for a HOCON syntax warning at a position where schema validation already reports an error.

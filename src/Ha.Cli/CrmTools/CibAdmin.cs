@@ -185,7 +185,7 @@ internal static class CibAdmin
         if (next is not null && context.FileText is null)
         {
             problem = ClusterFileReader.ReadText(
-                ClusterFileWriter.Write(next), agents: context.Agents().FileRules).Diagnostics
+                ClusterFileWriter.Write(next), agents: context.Agents().Validation).Diagnostics
                 .FirstOrDefault(one => one.Severity == Severity.Error)?.Message ?? "";
         }
 

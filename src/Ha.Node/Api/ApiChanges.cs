@@ -98,7 +98,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             return;
         }
 
-        var file = ClusterFileReader.Read([("cluster.conf", body)], agents: BuiltInAgents.Catalog.FileRules);
+        var file = ClusterFileReader.Read([("cluster.conf", body)], agents: BuiltInAgents.Catalog.Validation);
         if (file.Configuration is not { } configuration)
         {
             await ApiServer.Write(

@@ -28,5 +28,5 @@ internal sealed class ApiClusterFile(INodeGateway node)
     // A file that uses includes or environment variables would mean something different here, so its original text is
     // not used.
     private static bool IsSelfContained(string text) => text.Length > 0
-        && ClusterFileReader.ReadText(text, agents: BuiltInAgents.Catalog.FileRules).Configuration is not null;
+        && ClusterFileReader.ReadText(text, agents: BuiltInAgents.Catalog.Validation).Configuration is not null;
 }

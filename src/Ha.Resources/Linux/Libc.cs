@@ -59,6 +59,9 @@ internal static unsafe partial class Libc
     [LibraryImport("libc")]
     public static partial int malloc_trim(nuint left);
 
+    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int memfd_create(string name, uint flags);
+
     [LibraryImport("libc", SetLastError = true)]
     public static partial int mlockall(int flags);
 

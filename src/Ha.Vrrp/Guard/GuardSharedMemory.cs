@@ -2,6 +2,7 @@ using System.Globalization;
 using System.IO.MemoryMappedFiles;
 using System.Runtime.InteropServices;
 using Ha.Resources.Agents.Vip;
+using Ha.Resources.Linux;
 using Ha.Vrrp.Config;
 using Ha.Vrrp.Network;
 using Microsoft.Win32.SafeHandles;
@@ -32,7 +33,7 @@ public readonly record struct HeldRouter(
 
 /// <summary>Memory that the guard and the VRRP process share, with one slot per router. It is backed by a memfd, so
 /// writes never wait for a disk and nothing remains after both processes exit. Writes do not allocate.</summary>
-public sealed unsafe partial class GuardSharedMemory : IDisposable
+public sealed unsafe class GuardSharedMemory : IDisposable
 {
     private const int HeadBytes = 64;
     private const uint CloseOnExec = 1;
@@ -66,7 +67,7 @@ public sealed unsafe partial class GuardSharedMemory : IDisposable
     /// <exception cref="LinkException">The kernel refused to create it.</exception>
     public static GuardSharedMemory Create(VrrpPlan plan)
     {
-        var descriptor = LinkSocket.Check(MemoryFile("ha-vrrp", CloseOnExec), "make memory to share");
+        var descriptor = LinkSocket.Check(Libc.memfd_create("ha-vrrp", CloseOnExec), "make memory to share");
         var file = new FileStream(new SafeFileHandle(descriptor, ownsHandle: true), FileAccess.ReadWrite, 0);
         file.SetLength(SizeOf(plan.Routers.Count));
         var board = new GuardSharedMemory(file, plan.Routers.Count, Environment.ProcessId);
@@ -193,8 +194,4 @@ public sealed unsafe partial class GuardSharedMemory : IDisposable
         public int IsIpv6;
         public int WithPseudoHeader;
     }
-
-    [LibraryImport(
-        "libc", EntryPoint = "memfd_create", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int MemoryFile(string name, uint flags);
 }

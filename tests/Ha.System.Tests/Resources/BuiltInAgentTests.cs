@@ -54,7 +54,7 @@ public sealed class BuiltInAgentTests : IDisposable
         Assert.Equal(ExitCode.Ok, code);
         Assert.StartsWith("# params of agent = \"ha:marker\": A file that is on one host\n# path = ...", help, StringComparison.Ordinal);
         Assert.Contains(help.TrimEnd(), ReferenceText.Write(
-            BuiltInAgents.Catalog.Metadata, BuiltInAgents.Catalog.FileRules.Sections), StringComparison.Ordinal);
+            BuiltInAgents.Catalog.Metadata, BuiltInAgents.Catalog.Validation.Sections), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -114,5 +114,5 @@ public sealed class BuiltInAgentTests : IDisposable
         SourceTree.Files("src/Ha.Node", "*.cs").Concat(SourceTree.Files("src/Ha.Cli", "*.cs")),
         path => File.ReadAllText(path) is var text
             && text.Contains("ClusterFileReader.Read", StringComparison.Ordinal)
-            && !text.Contains(".FileRules", StringComparison.Ordinal));
+            && !text.Contains(".Validation", StringComparison.Ordinal));
 }

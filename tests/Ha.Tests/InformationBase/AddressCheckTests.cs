@@ -20,7 +20,7 @@ public sealed class AddressCheckTests
             nodes { a { id = 1, addresses = [10.0.0.11, "fd00::a"] }, b { id = 2, addresses = ["10.0.0.12", "fd00::b"] } }
             resources { r { {{resource}} } }
             fencing { p { agent = fence_x, targets = [a, b] } }
-            """, agents: BuiltInAgents.Catalog.FileRules);
+            """, agents: BuiltInAgents.Catalog.Validation);
         var errors = file.Diagnostics.Where(item => item.Severity == Severity.Error).Select(item => item.Message);
         Assert.Equal(
             expected.Length == 0 ? [] : [$"'r': {expected} is the address of node b itself, which would lose it"], errors);

@@ -351,7 +351,7 @@ public sealed class ClusterFileTests
     public void The_reference_is_made_of_the_catalogue_and_sets_only_defaults()
     {
         var path = Path.Combine(SourceTree.Root, "hocon", "reference.conf");
-        var expected = ReferenceText.Write(BuiltInAgents.Catalog.Metadata, BuiltInAgents.Catalog.FileRules.Sections);
+        var expected = ReferenceText.Write(BuiltInAgents.Catalog.Metadata, BuiltInAgents.Catalog.Validation.Sections);
         Assert.True(
             File.Exists(path) && File.ReadAllText(path) == expected,
             $"hocon/reference.conf is not what the catalogue says; write ReferenceText.Write() into it:\n{expected}");

@@ -35,7 +35,7 @@ public sealed class SafetyCheckTests
         var text = $"cluster {{ name = x }}\nnodes {{ a {{ id = 1 }}, b {{ id = 2 }} }}\nresources {{ db {{ agent = \"ha:postgresql\", params {{ {parameters} }} }} }}\n{clones}\n{fencing}\n";
         var file = ClusterFileReader.Read(
             [("cluster.conf", System.Text.Encoding.UTF8.GetBytes(text))], new NoHoconFiles(),
-            new HoconEnvironment(new HashSet<string>(), _ => null), BuiltInAgents.Catalog.FileRules);
+            new HoconEnvironment(new HashSet<string>(), _ => null), BuiltInAgents.Catalog.Validation);
         Assert.NotNull(file.Configuration);
         Assert.Equal(expected, string.Join(' ', file.Diagnostics.Select(item => item.Code)
             .Where(code => string.CompareOrdinal(code, "HA2130") >= 0 && string.CompareOrdinal(code, "HA2139") <= 0)));

@@ -32,7 +32,7 @@ public static class CibImport
     /// <param name="original">The configuration as read by <see cref="CibXmlReader"/>.</param>
     /// <param name="agents">Additional agent-specific checks; null for none.</param>
     public static ImportedCluster ToClusterFile(
-        Configuration original, AgentFileRules? agents = null)
+        Configuration original, AgentValidation? agents = null)
     {
         var imported = WithDefaults(original);
         var notes = new ImportNotes();

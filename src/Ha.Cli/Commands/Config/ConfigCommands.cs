@@ -54,7 +54,7 @@ internal static class ConfigCommands
             return code != ExitCode.Ok ? code : call.Fail(ExitCode.BadData, $"{path}: nothing was written");
         }
 
-        var result = CibImport.ToClusterFile(cib.Configuration, call.Root.Agents.FileRules);
+        var result = CibImport.ToClusterFile(cib.Configuration, call.Root.Agents.Validation);
         var reply = new ImportReply
         {
             Text = result.Text,
@@ -158,7 +158,7 @@ internal static class ConfigCommands
         var full = Path.GetFullPath(path);
         var folder = new DirectoryHoconFiles(Path.GetDirectoryName(full)!);
         var read = ClusterFileReader.Read(
-            [(Path.GetFileName(full), bytes)], folder, agents: call.Root.Agents.FileRules);
+            [(Path.GetFileName(full), bytes)], folder, agents: call.Root.Agents.Validation);
         if (read.Configuration is { } configuration)
         {
             return (Cib.Empty with { Configuration = configuration }, ExitCode.Ok);

@@ -15,7 +15,7 @@ public sealed record AgentCatalog(IReadOnlyList<BuiltInAgent> All)
     public IEnumerable<string> Types => All.Select(agent => agent.Type);
 
     /// <summary>The agents' validation rules, for <see cref="ClusterFileReader"/>.</summary>
-    public AgentFileRules FileRules => new(
+    public AgentValidation Validation => new(
         [.. All.Select(agent => agent.CheckFile)], [.. All.Select(agent => agent.Section).OfType<AgentSection>()]);
 
     /// <summary>Returns the agent with this name, or null if it is not a built-in agent.</summary>

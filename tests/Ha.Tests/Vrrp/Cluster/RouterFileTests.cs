@@ -126,7 +126,7 @@ public sealed class RouterFileTests
     [
         .. ClusterFileReader.Read(
             [("c.conf", Encoding.UTF8.GetBytes(text))], new NoHoconFiles(),
-            new HoconEnvironment(new HashSet<string>(), _ => null), BuiltInAgents.Catalog.FileRules).Diagnostics
+            new HoconEnvironment(new HashSet<string>(), _ => null), BuiltInAgents.Catalog.Validation).Diagnostics
             .Where(item => item.Severity == Severity.Error)
             .Select(item => $"{item.At.Line}:{item.At.Column} {item.Message} {item.Fix}"),
     ];

@@ -4,7 +4,7 @@ namespace Ha.InformationBase.ConfigFile;
 /// this project must not depend on the agents.</summary>
 /// <param name="Checks">Checks that run on the whole configuration after it has been read.</param>
 /// <param name="Sections">Top-level sections that belong to an agent.</param>
-public sealed record AgentFileRules(IReadOnlyList<ConfigurationCheck> Checks, IReadOnlyList<AgentSection> Sections);
+public sealed record AgentValidation(IReadOnlyList<ConfigurationCheck> Checks, IReadOnlyList<AgentSection> Sections);
 
 /// <summary>A top-level section of the configuration file that an agent's project reads, such as <c>vrrp</c>. The
 /// section is validated, but it does not become part of the CIB.</summary>
