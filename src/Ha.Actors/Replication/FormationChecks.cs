@@ -1,3 +1,4 @@
+using Ha.Hocon;
 using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
@@ -47,4 +48,11 @@ internal static class FormationChecks
 
     public static bool Matches(ReplicaPhase.Promising promising, string view, long epoch) =>
         promising.View.Key == view && promising.Epoch == epoch;
+
+    // Returns how long the first epoch after a full cluster restart waits for missing nodes. Administrators raise
+    // dc-deadtime so that hosts that boot slowly are not fenced.
+    public static TimeSpan ColdTimeoutOf(StepContext step, ReplicaState state) =>
+        state.Log.Cib.Configuration.Property("dc-deadtime") is { } text
+        && HoconUnits.TryDuration(text, "s", out var time).Length == 0
+            ? time : step.Config.ColdTimeout;
 }

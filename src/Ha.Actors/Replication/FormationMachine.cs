@@ -376,7 +376,7 @@ internal static class FormationMachine
         // fenced.
         var isCold = !gathering.Statuses.Values.Any(status => status.WasActive);
         var isWhole = VoteChecks.Missing(state, answered, basis).IsEmpty;
-        var coldTimeout = ColdTimeoutOf(step, state);
+        var coldTimeout = FormationChecks.ColdTimeoutOf(step, state);
         if (isCold && !isWhole && waited < coldTimeout)
         {
             return state;
@@ -393,13 +393,6 @@ internal static class FormationMachine
             ? state
             : Propose(step, state, gathering, answered, learners, basis);
     }
-
-    // Returns how long the first epoch after a full cluster restart waits for missing nodes. Administrators raise
-    // dc-deadtime so that hosts that boot slowly are not fenced.
-    private static TimeSpan ColdTimeoutOf(StepContext step, ReplicaState state) =>
-        state.Log.Cib.Configuration.Property("dc-deadtime") is { } text
-        && HoconUnits.TryDuration(text, "s", out var time).Length == 0
-            ? time : step.Config.ColdTimeout;
 
     private static ReplicaState Propose(
         StepContext step, ReplicaState state, ReplicaPhase.Gathering gathering, List<uint> answered,
