@@ -187,7 +187,7 @@ public sealed class ClusterFileTests
     [InlineData("tags { t = [vip, nothing] }", "1:18 HA2022 tags.t: there is no resource 'nothing'")]
     public void A_mistake_is_said_with_its_place_and_what_to_do(string text, string expected)
     {
-        var read = ClusterFileReader.ReadText(Start + text);
+        var read = ClusterFileReader.ReadText(Start + text, agents: BuiltInAgents.Catalog.Validation);
         var error = read.Diagnostics.First(item => item.Severity == Severity.Error);
         var fix = error.Fix.Length > 0 ? $"; {error.Fix}" : "";
         Assert.Equal(expected, $"{error.At.Line - StartLines}:{error.At.Column} {error.Code} {error.Message}{fix}");
@@ -242,7 +242,7 @@ public sealed class ClusterFileTests
     [InlineData("nodes.gamma { id = 3, addresses = [10.0.0.3] }", "HA2108")]
     public void What_may_be_wrong_is_a_warning(string text, string code)
     {
-        var read = ClusterFileReader.ReadText(Start + text);
+        var read = ClusterFileReader.ReadText(Start + text, agents: BuiltInAgents.Catalog.Validation);
         Assert.Equal(code, string.Join(' ', read.Diagnostics.Select(item => item.Code)));
         Assert.NotNull(read.Configuration);
     }
@@ -355,7 +355,7 @@ public sealed class ClusterFileTests
         Assert.True(
             File.Exists(path) && File.ReadAllText(path) == expected,
             $"hocon/reference.conf is not what the catalogue says; write ReferenceText.Write() into it:\n{expected}");
-        var read = ClusterFileReader.ReadText(expected, "reference.conf");
+        var read = ClusterFileReader.ReadText(expected, "reference.conf", BuiltInAgents.Catalog.Validation);
         Assert.Equal([], read.Diagnostics.Select(item => item.ToString()));
         foreach (var definition in PropertyCatalog.Cluster.Where(definition =>
             definition.Default.Length > 0 && SupportChecks.IsSupported(definition)))
@@ -368,7 +368,7 @@ public sealed class ClusterFileTests
     private static ClusterFile ReadExample(string name)
     {
         var path = Path.Combine(SourceTree.Root, "hocon", "examples", name);
-        return ClusterFileReader.Read([(name, File.ReadAllBytes(path))]);
+        return ClusterFileReader.Read([(name, File.ReadAllBytes(path))], agents: BuiltInAgents.Catalog.Validation);
     }
 
     private static void AssertSameAfterWriting(Configuration configuration)
