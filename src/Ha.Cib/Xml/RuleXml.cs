@@ -6,10 +6,31 @@ namespace Ha.InformationBase.Xml;
 /// <summary>Reads and writes rules and their expressions in CIB XML.</summary>
 internal static class RuleXml
 {
+    // A rule can include other rules by id-ref. Without a limit, a rule that includes itself would overflow the stack,
+    // and a chain of rules that each include the next one twice would grow exponentially.
+    private const int MaxReferences = 100;
+
     /// <summary>Reads a rule element, following its id-ref. Returns null if the reference is broken.</summary>
     public static Rule? Read(CibScope scope, CibElement written)
     {
-        if (scope.Resolve(written) is not { } element)
+        var references = 0;
+        var rule = Read(scope, written, depth: 0, ref references);
+        if (references <= MaxReferences)
+        {
+            return rule;
+        }
+
+        scope.Error(
+            "HA4010", written, $"its id-ref attributes form a cycle, or include more than {MaxReferences} rules",
+            "remove the id-ref that leads back to this rule, or write the rules without id-ref");
+        return null;
+    }
+
+    private static Rule? Read(CibScope scope, CibElement written, int depth, ref int references)
+    {
+        // Only references can nest rules deeper than the XML reader allows.
+        references += depth > CibXmlSource.MaxDepth ? MaxReferences + 1 : written["id-ref"] is null ? 0 : 1;
+        if (references > MaxReferences || scope.Resolve(written) is not { } element)
         {
             return null;
         }
@@ -17,7 +38,9 @@ internal static class RuleXml
         var expressions = new List<RuleExpression>();
         foreach (var child in element.Children)
         {
-            if (ExpressionOf(scope, child) is { } expression)
+            var expression = child.Name == "rule"
+                ? Read(scope, child, depth + 1, ref references) : ExpressionOf(scope, child);
+            if (expression is not null)
             {
                 expressions.Add(expression);
             }
@@ -51,8 +74,6 @@ internal static class RuleXml
     {
         switch (element.Name)
         {
-            case "rule":
-                return Read(scope, element);
             case "expression":
                 return RuleTables.AttributeTest.Read(scope, element, () => new AttributeExpression
                 {

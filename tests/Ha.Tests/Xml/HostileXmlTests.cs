@@ -81,6 +81,27 @@ public sealed class HostileXmlTests
         Assert.NotEmpty(cib!.Configuration.Constraints);
     }
 
+    [Theory]
+    [InlineData("<rule id='r' score='1'><rule id-ref='r'/></rule>")]
+    [InlineData("<rule id='r' score='1'><rule id-ref='r'/><rule id-ref='r'/></rule>")]
+    [InlineData("<rule id='r' score='1'><rule id='s'><rule id-ref='r'/></rule></rule>")]
+    public void A_rule_that_includes_itself_is_an_error(string rule)
+    {
+        var (_, diagnostics) = Read(Whole(
+            "<primitive id='a' class='x' type='y'/>", $"<rsc_location id='l' rsc='a'>{rule}</rsc_location>"));
+        Assert.Contains(diagnostics, item => item is { Code: "HA4010", Severity: Severity.Error });
+    }
+
+    [Fact]
+    public void Rules_that_double_at_each_reference_are_an_error()
+    {
+        var locations = Enumerable.Range(0, 40).Select(number =>
+            $"<rsc_location id='l{number}' rsc='a'><rule id='r{number}' score='1'>"
+            + $"<rule id-ref='r{number + 1}'/><rule id-ref='r{number + 1}'/></rule></rsc_location>");
+        var (_, diagnostics) = Read(Whole("<primitive id='a' class='x' type='y'/>", string.Concat(locations)));
+        Assert.Contains(diagnostics, item => item is { Code: "HA4010", Severity: Severity.Error });
+    }
+
     [Fact]
     public void A_loop_is_shown_from_where_it_starts()
     {
