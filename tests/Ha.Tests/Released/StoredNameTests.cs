@@ -21,6 +21,11 @@ public sealed class StoredNameTests
     [Fact]
     public void Every_JSON_field_of_adef640_still_exists() => AssertContainsAll("json-fields.txt", JsonFields());
 
+    [Fact]
+    public void The_attributes_through_which_nodes_coordinate_keep_their_names() => Assert.Equal(
+        ["#alerts-told", "#ha-watchdog", "later#"],
+        (string[])[CibChange.AlertsTold, WatchdogPromise.Attribute, DampenedValues.Prefix]);
+
     private static void AssertContainsAll(string file, IEnumerable<string> present)
     {
         var path = Path.Combine(SourceTree.Root, "tests/Ha.Tests/Released/adef640", file);
