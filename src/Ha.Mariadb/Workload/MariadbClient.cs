@@ -92,7 +92,7 @@ internal sealed class MariadbClient(
 
             // An unreachable server would not respond to a cancellation either, so on timeout the query is abandoned.
             isSent = true;
-            return (AttemptOutcome.Acknowledged, await Once(_connection, text).WaitAsync(plan.AttemptTimeout, time), "");
+            return (AttemptOutcome.Acknowledged, await Once(_connection, text).WaitAsync(plan.AttemptTimeout, time, CancellationToken.None), "");
         }
         catch (Exception e) when (e is OperationCanceledException or TimeoutException)
         {

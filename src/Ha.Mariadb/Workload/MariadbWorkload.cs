@@ -174,7 +174,7 @@ public static class MariadbWorkload
         async (connection, _) =>
         {
             await using var command = new MySqlCommand(text, connection);
-            return await command.ExecuteNonQueryAsync();
+            return await command.ExecuteNonQueryAsync(CancellationToken.None);
         },
         s_timeout, limit, time);
 

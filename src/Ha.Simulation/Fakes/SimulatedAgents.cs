@@ -26,7 +26,7 @@ internal sealed class SimulatedAgents(
         {
             // Starting a fence device only means monitoring it from this host. Several hosts may do so at once, so it
             // is not tracked in the ground truth.
-            await scheduler.Delay(took);
+            await scheduler.Delay(took, CancellationToken.None);
             _ = request.Action == OperationName.Stop ? _devices.Remove(request.ResourceId)
                 : request.Action == OperationName.Start && _devices.Add(request.ResourceId);
             return End(request, new AgentResult(
@@ -36,7 +36,7 @@ internal sealed class SimulatedAgents(
         var mayHaveRun = host.Started.BeforeOperation(request);
         if (now.Unrunnable.Contains(InstanceId.ResourceOf(request.ResourceId)))
         {
-            await scheduler.Delay(TimeSpan.FromMilliseconds(1));
+            await scheduler.Delay(TimeSpan.FromMilliseconds(1), CancellationToken.None);
             return End(request, IsAlive(boot, cancel)
                 ? host.Started.AfterOperation(request, AgentResult.NotRun(4, "is not executable"), mayHaveRun)
                 : Gone(took));
@@ -45,7 +45,7 @@ internal sealed class SimulatedAgents(
         var named = $"{request.Action} {InstanceId.ResourceOf(request.ResourceId)}";
         if (now.Hanging.Contains(named))
         {
-            await scheduler.Delay(request.Timeout);
+            await scheduler.Delay(request.Timeout, CancellationToken.None);
             return End(request, IsAlive(boot, cancel)
                 ? new AgentResult(OperationStatus.Timeout, 1, "hangs", request.Timeout)
                 : Gone(took));
@@ -54,19 +54,19 @@ internal sealed class SimulatedAgents(
         if (random.Next(100) < now.HangPercent)
         {
             var mayWork = random.Next(2) == 0 && request.Action is OperationName.Start or OperationName.Promote;
-            await scheduler.Delay(request.Timeout * random.NextDouble());
+            await scheduler.Delay(request.Timeout * random.NextDouble(), CancellationToken.None);
             if (mayWork && IsAlive(boot, cancel))
             {
                 Change(request);
             }
 
-            await scheduler.Delay(request.Timeout * 0.5);
+            await scheduler.Delay(request.Timeout * 0.5, CancellationToken.None);
             return End(request, IsAlive(boot, cancel)
                 ? new AgentResult(OperationStatus.Timeout, 1, "took too long", request.Timeout)
                 : Gone(took));
         }
 
-        await scheduler.Delay(took);
+        await scheduler.Delay(took, CancellationToken.None);
         return End(request, IsAlive(boot, cancel)
             ? host.Started.AfterOperation(request, Answer(request, now, took), mayHaveRun)
             : Gone(took));

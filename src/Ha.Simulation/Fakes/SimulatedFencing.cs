@@ -20,7 +20,7 @@ internal sealed class SimulatedFencing(
 
         var fails = random.Next(100) < now.FailPercent || now.IsDead;
         var cutsAllTheSame = random.Next(3) == 0 && !now.IsDead;
-        await scheduler.Delay(TimeSpan.FromMilliseconds(50 + random.Next(100)) + now.Delay);
+        await scheduler.Delay(TimeSpan.FromMilliseconds(50 + random.Next(100)) + now.Delay, CancellationToken.None);
         var isGone = cancel.IsCancellationRequested;
         if (isCut && (!isGone || now.IgnoresCancellation) && (!fails || cutsAllTheSame))
         {
@@ -31,7 +31,7 @@ internal sealed class SimulatedFencing(
             power.On(request.Target);
         }
 
-        await scheduler.Delay(now.LateReport * random.NextDouble());
+        await scheduler.Delay(now.LateReport * random.NextDouble(), CancellationToken.None);
         var result = cancel.IsCancellationRequested ? new FenceResult(false, "cancelled", "", now.Delay)
             : fails ? new FenceResult(false, now.IsDead ? "the device does not answer" : "the relay is stuck", "", now.Delay)
             : new FenceResult(true, "", "", now.Delay);

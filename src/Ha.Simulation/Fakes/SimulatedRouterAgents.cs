@@ -22,7 +22,7 @@ internal sealed class SimulatedRouterAgents(
 
         witness.AgentBegins(host.Name, request);
         var boot = host.Truth.Boots;
-        await scheduler.Delay(s_took);
+        await scheduler.Delay(s_took, CancellationToken.None);
         var isThere = !cancel.IsCancellationRequested && host.Truth.IsPowered && host.Truth.Boots == boot;
         var code = isThere ? Act(request) : 1;
         var result = new AgentResult(

@@ -85,13 +85,13 @@ internal static class VrrpRunCommands
             var path = parsed.GetValue(file)!;
             try
             {
-                var text = await System.IO.File.ReadAllTextAsync(path);
+                var text = await System.IO.File.ReadAllTextAsync(path, CancellationToken.None);
                 var member = JsonSerializer.Deserialize(text, VrrpJson.Default.VrrpMemberFile)
                     ?? throw new JsonException("it holds no parameters");
                 var (plan, mistake) = RouterChild.PlanOf(
                     member.Resource, member.Node, ValueMap<string>.Of(member.Parameters));
                 var socket = parsed.GetValue(control)!;
-                await System.IO.File.WriteAllTextAsync($"{socket}.pid", $"{Environment.ProcessId}");
+                await System.IO.File.WriteAllTextAsync($"{socket}.pid", $"{Environment.ProcessId}", CancellationToken.None);
                 return plan is null
                     ? call.Fail(ExitCode.BadConfiguration, $"{path}: {mistake}")
                     : await RunMember(call, member.Node, plan, socket);

@@ -112,7 +112,8 @@ public sealed class ResourceCgroups : IDisposable
             return result;
         }
 
-        if ((request.Action, result.ExitCode) is not (("stop", 0) or ("monitor", 7)))
+        if ((request.Action, result.ExitCode) is not (
+            (OperationName.Stop, OcfExit.Ok) or (OperationName.Monitor, OcfExit.NotRunning)))
         {
             return result;
         }
