@@ -57,9 +57,9 @@ internal static class HoconShow
 /// <summary>Files that exist in a test only.</summary>
 internal sealed class TextFiles(params (string Path, string Text)[] files) : IHoconFiles
 {
-    public byte[]? Read(string path, out string silent)
+    public byte[]? Read(string path, out string timedOutPath)
     {
-        silent = "";
+        timedOutPath = "";
         return files.Where(file => file.Path == path)
             .Select(file => Encoding.UTF8.GetBytes(file.Text)).FirstOrDefault();
     }
