@@ -40,7 +40,7 @@ class Report:
         """Prints the summary, and returns the exit status of the run."""
         print()
         for stage in self._stages:
-            print(f"{stage.seconds:6.0f} s  {stage.name:38}{_outcome(stage)}")
+            print(f"{stage.seconds:6.0f} s  {stage.name:36}  {_outcome(stage)}")
         print(f"{sum(stage.seconds for stage in self._stages):6.0f} s  total")
         passed = sum(stage.passed for stage in self._stages)
         failed = sum(stage.failed for stage in self._stages)

@@ -228,21 +228,19 @@ public sealed class HistoryServerTests : IDisposable
         // A server that was just started may still say that it starts.
         private static void Run(params string[] words)
         {
-            for (var time = 1; ; time++)
+            var said = "";
+            Eventually.True(Succeeds, string.Join(' ', words), () => said);
+
+            bool Succeeds()
             {
                 using var process = Process.Start(new ProcessStartInfo(words[0], words[1..])
                 {
                     RedirectStandardError = true, RedirectStandardOutput = true, WorkingDirectory = "/",
                 })!;
                 var error = process.StandardError.ReadToEndAsync();
-                var output = process.StandardOutput.ReadToEnd();
+                said = process.StandardOutput.ReadToEnd() + error.Result;
                 process.WaitForExit();
-                if (process.ExitCode == 0)
-                {
-                    return;
-                }
-
-                Assert.True(time < 50, $"{string.Join(' ', words)}: {output}{error.Result}");
+                return process.ExitCode == 0;
             }
         }
     }

@@ -69,11 +69,8 @@ public sealed class DampeningTests
         Assert.StartsWith("0 ", await Ask("attrd_updater  -n ping -U 0 -d 1s"), StringComparison.Ordinal);
         Assert.Contains("value=\"0\"", await Ask("attrd_updater  -n ping -Q"), StringComparison.Ordinal);
         Assert.Equal("100", node.View.Cib.Status.Find("n1")!.Attributes.Winner("ping"));
-        while (node.View.Cib.Status.Find("n1")!.Attributes.Winner("later#ping") is not null)
-        {
-            await node.NextChange(limit.Token);
-        }
-
+        await Eventually.TrueAsync(
+            () => Task.FromResult(node.View.Cib.Status.Find("n1")!.Attributes.Winner("later#ping") is null));
         Assert.Equal("0", node.View.Cib.Status.Find("n1")!.Attributes.Winner("ping"));
     }
 

@@ -114,7 +114,12 @@ internal sealed class RedisFarm : IDisposable
     public async Task Done(string node, string action)
     {
         var (code, reason) = await Order(node, action);
-        Assert.True(code == 0, $"{action} on {node}: {code} {reason}\n{Log}");
+        if (code != 0)
+        {
+            var serverLog = Path.Combine(DataOf(node), "log");
+            var lines = File.Exists(serverLog) ? File.ReadLines(serverLog).TakeLast(20) : [];
+            Assert.Fail($"{action} on {node}: {code} {reason}\n{Log}\n{string.Join('\n', lines)}");
+        }
     }
 
     /// <summary>Sends a signal to a node's server.</summary>

@@ -70,12 +70,7 @@ public sealed class RealSystemdTests
         Assert.Contains("ha.service", await Ask("show", "-P", "Before", "web"), StringComparison.Ordinal);
         var process = await Ask("show", "-P", "MainPID", "web");
         await Ask("kill", "-s", "KILL", "web");
-        using var limit = new CancellationTokenSource(s_long);
-        while (await Ask("show", "-P", "MainPID", "web") == process)
-        {
-            limit.Token.ThrowIfCancellationRequested();
-        }
-
+        await Eventually.TrueAsync(async () => await Ask("show", "-P", "MainPID", "web") != process);
         Assert.StartsWith("7", await Run(agent, "web", "monitor"), StringComparison.Ordinal);
         Assert.Equal("0 0 7 0", await Run(agent, "web", "start stop monitor stop"));
         Assert.False(File.Exists("/run/systemd/system/web.service.d/50-ha-cluster.conf"));
@@ -88,11 +83,8 @@ public sealed class RealSystemdTests
 
         // Whether the start already sees its end is a race that systemd itself has.
         Assert.Contains(await Run(agent, "dies", "start"), (string[])["0", "1"]);
-        while ((await Ask("is-active", "dies")).StartsWith("active", StringComparison.Ordinal))
-        {
-            limit.Token.ThrowIfCancellationRequested();
-        }
-
+        await Eventually.TrueAsync(
+            async () => !(await Ask("is-active", "dies")).StartsWith("active", StringComparison.Ordinal));
         Assert.Equal("7", await Run(agent, "dies", "monitor"));
 
         var late = await Call(agent, "stubborn", "start", s_long);

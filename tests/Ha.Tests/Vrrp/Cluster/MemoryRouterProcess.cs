@@ -10,7 +10,6 @@ internal sealed class MemoryRouterProcess : IRouterProcess
 {
     private readonly Lock _gate = new();
     private TaskCompletionSource _news = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private TaskCompletionSource _ordered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ValueMap<string>? _parameters;
     private bool _isHolding;
     private bool _hasQuorum = true;
@@ -76,13 +75,10 @@ internal sealed class MemoryRouterProcess : IRouterProcess
         }
 
         Orders.Enqueue(order);
-        Raise(ref _ordered);
         return Task.FromResult("");
     }
 
     public Task NextNews(CancellationToken cancel) => Volatile.Read(ref _news).Task.WaitAsync(cancel);
-
-    public Task NextOrder(CancellationToken cancel) => Volatile.Read(ref _ordered).Task.WaitAsync(cancel);
 
     public void Become(VirtualRouterRole role, RoleCause cause)
     {

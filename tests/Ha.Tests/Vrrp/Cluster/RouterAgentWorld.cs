@@ -142,16 +142,7 @@ internal sealed class RouterAgentWorld : IRouterFacts, IDisposable
         },
         CancellationToken.None);
 
-    /// <summary>Waits for a state, as long as whoever makes it lives.</summary>
-    public async Task Until(string what, Func<bool> isSo)
-    {
-        using var limit = new CancellationTokenSource(Eventually.Limit);
-        while (!isSo())
-        {
-            Assert.False(limit.IsCancellationRequested, $"waited for {what}");
-            await Task.WhenAny(NextChange(limit.Token), Process.NextNews(limit.Token), Process.NextOrder(limit.Token));
-        }
-    }
+    public Task Until(string what, Func<bool> isSo) => Eventually.TrueAsync(() => Task.FromResult(isSo()), what);
 
     public void Dispose() => _agent.Dispose();
 
