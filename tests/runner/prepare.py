@@ -46,7 +46,8 @@ def package(stage: Stage) -> None:
     for old in ARTIFACTS.glob("ha_*.deb"):
         old.unlink()
     shutil.rmtree(UNPACKED_PACKAGE, ignore_errors=True)
-    stage.check("deploy/package", "quick")
+    # The build stage has already run the analyzers over the same sources.
+    stage.check("deploy/package", "quick", env={"RunAnalyzers": "false"})
     built = next(ARTIFACTS.glob("ha_*.deb"), None)
     if built is None:
         raise StageError("deploy/package did not create artifacts/ha_*.deb.")

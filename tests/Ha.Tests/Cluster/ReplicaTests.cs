@@ -145,7 +145,7 @@ public sealed class ReplicaTests
             replica.State.Log.Cib.Configuration.Properties, set => set.Values.Any(pair => pair.Name == "before")));
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "gate")]
     public void No_acknowledged_change_is_lost_whatever_splits_and_crashes()
     {
         for (var seed = 0; seed < 300; seed++)

@@ -8,7 +8,7 @@ namespace Ha.Tests.Database;
 /// are lost at any moment, and only some answer: whoever is promoted has every acknowledged transaction.</summary>
 public sealed class PromiseTests
 {
-    [Theory]
+    [Theory, Trait("Tier", "gate")]
     [InlineData(3, 1, false)]
     [InlineData(3, 1, true)]
     [InlineData(4, 1, false)]

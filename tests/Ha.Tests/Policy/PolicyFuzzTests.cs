@@ -11,7 +11,7 @@ public sealed class PolicyFuzzTests
     private static readonly string[] s_nodes = ["n1", "n2", "n3", "n4"];
     private static readonly string[] s_resources = ["a", "b", "c", "d", "e"];
 
-    [Fact]
+    [Fact, Trait("Tier", "gate")]
     public void Every_story_is_safe_and_comes_to_rest()
     {
         for (var seed = 1; seed <= Stories; seed++)

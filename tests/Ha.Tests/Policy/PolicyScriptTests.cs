@@ -30,7 +30,7 @@ public sealed class PolicyScriptTests
         Assert.Equal(expected, actual);
     }
 
-    [Theory]
+    [Theory, Trait("Tier", "gate")]
     [MemberData(nameof(Names))]
     public void The_order_in_which_operations_end_changes_nothing_in_the_end(string name)
     {
