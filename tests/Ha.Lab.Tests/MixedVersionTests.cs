@@ -1,0 +1,115 @@
+using System.Text.Json;
+
+namespace Ha.Lab.Tests;
+
+/// <summary>Failover in a cluster whose nodes run two builds, as during a rolling upgrade or downgrade.</summary>
+/// <remarks>The lab starts one program on all hosts, the one in HA_PROGRAM. The test points that variable at a script
+/// that selects a build by host name. The variable belongs to the whole process, so the test runs alone.</remarks>
+[Requires(Need.Lab), Trait("Tier", "full/lab"), Collection("alone")]
+public sealed class MixedVersionTests : IDisposable
+{
+    private const string ProgramVariable = "HA_PROGRAM";
+
+    private static readonly int[] s_hosts = [1, 2, 3];
+
+    private readonly string? _originalProgram = Environment.GetEnvironmentVariable(ProgramVariable);
+    private readonly string _current = Path.GetDirectoryName(Path.GetFullPath(Repository.LabProgram))!;
+    private readonly string _released = ReleasedBuild.Prepare();
+    private readonly string _selector = Directory.CreateTempSubdirectory("ha-mixed-").FullName;
+
+    public void Dispose()
+    {
+        Environment.SetEnvironmentVariable(ProgramVariable, _originalProgram);
+        Directory.Delete(_selector, recursive: true);
+    }
+
+    [Theory, EachBuild]
+    public void Resources_fail_over_between_the_builds_in_both_directions(Build coordinatorBuild)
+    {
+        File.Copy($"{Repository.Root}/tests/Ha.Lab.Tests/mixed/ha", $"{_selector}/ha");
+        Array.ForEach(s_hosts, host => Select(host, coordinatorBuild));
+        Environment.SetEnvironmentVariable(ProgramVariable, _selector);
+        using var lab = Lab.Up(s_hosts.Length, Engine.Embedded);
+
+        // The coordinator is the longest-standing member. "same" keeps its build, and "other" changes to the other one.
+        var coordinator = int.Parse(lab.Status(1)!.Value.GetProperty("coordinator").GetString()![1..], null);
+        var (same, other) = ((coordinator % 3) + 1, ((coordinator + 1) % 3) + 1);
+
+        // A fenced host stays off until the test starts it. The scores decide the target of each failover, and are
+        // lower than the stickiness, so that nothing moves back.
+        lab.Apply(coordinator, text => $$"""
+            {{text}}
+            cluster.properties.fencing-action = off
+            constraints.location {
+              first-choice { rsc = www, node = n{{other}}, score = 60 }
+              second-choice { rsc = www, node = n{{same}}, score = 50 }
+            }
+            """);
+        AwaitAgreement(lab, coordinator, active: other);
+
+        Select(other, coordinatorBuild == Build.Released ? Build.Current : Build.Released);
+        FailOver(lab, from: other, to: same, coordinator);
+        Move(lab, to: other, coordinator);
+
+        // The cluster is now mixed. Fail over in each direction under the same coordinator.
+        FailOver(lab, from: other, to: same, coordinator);
+        FailOver(lab, from: same, to: other, coordinator);
+
+        // The coordinator fails while it runs the resources. Both its role and the resources go to the other build.
+        Move(lab, to: coordinator, coordinator);
+        FailOver(lab, from: coordinator, to: other, coordinator: other);
+
+        AwaitSame("events", lab.Events);
+        AwaitSame("CIB", host => lab.Ha(host, "config", "export") is (0, var xml) ? xml : "");
+    }
+
+    // Takes effect at the next start of ha on the host.
+    private void Select(int host, Build build)
+    {
+        File.Delete($"{_selector}/n{host}");
+        File.CreateSymbolicLink($"{_selector}/n{host}", build == Build.Released ? _released : _current);
+    }
+
+    private void FailOver(Lab lab, int from, int to, int coordinator)
+    {
+        var fenced = lab.PowerActs();
+        lab.Command("kill", $"{from}");
+        lab.Until(
+            $"the failover from n{from} to n{to}", () => Agree(lab, [.. s_hosts.Except([from])], coordinator, to));
+        Assert.True(lab.PowerActs() > fenced, $"the resources moved, but n{from} was not fenced");
+
+        lab.Command("power", $"{from}", "on");
+        AwaitAgreement(lab, coordinator, to);
+        Assert.All(s_hosts, host => Assert.Contains(
+            $"{new FileInfo($"{_selector}/n{host}").LinkTarget}/ha run ",
+            lab.On(host, "ps", "-eww", "-o", "args").Output));
+    }
+
+    private static void Move(Lab lab, int to, int coordinator)
+    {
+        var (code, output) = lab.Ha(to, "move", "www", "--to", $"n{to}", "--wait=4m");
+        Assert.True(code == 0, output);
+        AwaitAgreement(lab, coordinator, to);
+    }
+
+    private static void AwaitAgreement(Lab lab, int coordinator, int active) => lab.Until(
+        $"all hosts online, coordinator n{coordinator}, resources on n{active}",
+        () => Agree(lab, s_hosts, coordinator, active));
+
+    // The hosts report the same idle state, and the kernels show the address and the web server only where reported.
+    private static bool Agree(Lab lab, int[] hosts, int coordinator, int active) =>
+        hosts.All(host => lab.IsSettled(host, hosts.Length) && lab.Where(host).SequenceEqual([$"n{active}"])
+            && CoordinatorOf(lab.Status(host)) == $"n{coordinator}")
+        && lab.HaveAddress().SequenceEqual([$"n{active}"])
+        && s_hosts.Where(lab.HasServer).SequenceEqual([active]);
+
+    private static string? CoordinatorOf(JsonElement? status) => status?.GetProperty("coordinator").GetString();
+
+    private static void AwaitSame(string what, Func<int, string> read)
+    {
+        string[] texts = [];
+        Eventually.True(
+            () => (texts = [.. s_hosts.Select(read)]).Distinct().ToList() is [{ Length: > 0 }],
+            $"the same {what} on all hosts", () => string.Join("\n\n", texts), TimeSpan.FromSeconds(2));
+    }
+}
