@@ -26,8 +26,8 @@ public sealed record NodePorts(
     public NodeWatchdog? Watchdog { get; init; }
 
     /// <summary>Returns true while the daemon is about to deliver alerts. A node that is shutting down waits for the
-    /// delivery, because the next coordinator would send the alerts again. Becomes false soon, however the recipients
-    /// behave.</summary>
+    /// delivery, because the next coordinator would send the alerts again. The wait is short, even if a recipient does
+    /// not respond.</summary>
     public Func<bool> IsSendingAlerts { get; init; } = static () => false;
 
     /// <summary>Cancels running operations when a simulated daemon ends. On a real host, running operations outlive the

@@ -6,7 +6,7 @@ namespace Ha.Api;
 /// message, so a flood costs the node little and does not affect the cluster.</summary>
 internal static class ApiLimits
 {
-    /// <summary>Maximum body size, which is that of the largest encoded change.</summary>
+    /// <summary>Maximum size of a request body. It equals the maximum size of an encoded CIB change.</summary>
     public const long MaxBodyBytes = CibCodec.MaxChangeBytes;
 
     /// <summary>Maximum request line length. Resource names and event filters need far less.</summary>
@@ -25,12 +25,13 @@ internal static class ApiLimits
     /// users.</summary>
     public const int MaxConnectionsOfUser = 128;
 
-    /// <summary>Maximum number of changes being read or processed at once. Each can hold a body of the maximum
+    /// <summary>Maximum number of change requests being read or processed at once. Each can hold a body of the maximum
     /// size.</summary>
     public const int MaxChangesAtOnce = 16;
 
-    /// <summary>Largest body that is read without waiting for a large-body slot. It is enough for a change made by a
-    /// CLI command.</summary>
+    /// <summary>Largest request body that is read immediately. Larger bodies are limited by
+    /// <see cref="MaxLongBodiesAtOnce"/> and may have to wait. A change made by a CLI command fits within this
+    /// size.</summary>
     public const long MaxShortBodyBytes = 64 * 1024;
 
     /// <summary>Maximum number of bodies larger than <see cref="MaxShortBodyBytes"/> in memory at once.</summary>

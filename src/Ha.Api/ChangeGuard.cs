@@ -5,12 +5,14 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Api;
 
-/// <summary>A change that an administrator asks for, with the options that affect the guard.</summary>
+/// <summary>A change that an administrator requested, with the options that <see cref="ChangeGuard"/> needs to check
+/// it.</summary>
 /// <param name="Change">The change.</param>
 /// <param name="Allowed">The resources that may stop or move: those that the command names, and those given with
 /// --allow. Null allows all, for commands about a whole node.</param>
 /// <param name="IsDryRun">True for --dry-run.</param>
-/// <param name="IsForced">True for --yes, which skips the checks for side effects and for an unreachable goal.</param>
+/// <param name="IsForced">True for --yes. The change is then accepted even if it disrupts other resources or the
+/// requested state cannot be reached.</param>
 internal sealed record GuardedChange(CibChange Change, HashSet<string>? Allowed, bool IsDryRun, bool IsForced);
 
 /// <summary>The decision of <see cref="ChangeGuard"/>.</summary>
@@ -21,7 +23,8 @@ internal abstract record GuardVerdict
     /// <summary>The cluster would reject the change.</summary>
     public sealed record Invalid(string Reason) : GuardVerdict;
 
-    /// <summary>The result of a dry run, with what the two checks would say about the real change.</summary>
+    /// <summary>The result of a dry run: the planned actions, the resources outside the allowed set that would stop or
+    /// move, and why the requested state cannot be reached (null if it can).</summary>
     public sealed record DryRun(PlanReply Plan, IReadOnlyList<string> Disturbed, string? WhyUnreachable)
         : GuardVerdict;
 
@@ -43,7 +46,7 @@ internal static class ChangeGuard
     /// <param name="cib">The node's committed state.</param>
     /// <param name="isActive">True if the node is in an active epoch.</param>
     /// <param name="request">The change and its options.</param>
-    /// <param name="now">Seconds since 1970, for rules.</param>
+    /// <param name="now">The current time in Unix seconds, for evaluating time-based rules.</param>
     public static GuardVerdict Check(Cib cib, bool isActive, GuardedChange request, long now)
     {
         var change = request.Change;
@@ -53,8 +56,8 @@ internal static class ChangeGuard
             ? PreviewView.Of(cib, change, now) : null;
         var refusal = preview?.Refusal ?? CibChanges.Apply(cib, change).Refusal;
 
-        // Without an active epoch the status of other nodes is stale, so it must not block a manual confirmation that a
-        // node is off.
+        // Without an active epoch, the CIB may still show a failed node as online. A manual confirmation that the node
+        // is off must not be rejected because of that stale status.
         if (refusal.Length > 0 && (isActive || change is not CibChange.ConfirmOff))
         {
             return new GuardVerdict.Invalid(refusal);

@@ -43,7 +43,8 @@ internal static class ExitCode
     /// <summary>The daemon closed the connection before completing its response.</summary>
     public const int ConnectionLost = 102;
 
-    /// <summary>The configuration revision is no longer the expected one.</summary>
+    /// <summary>The configuration revision differs from the expected one (--expect-rev), because another change was
+    /// applied first.</summary>
     public const int RevisionMoved = 103;
 
     /// <summary>The named object does not exist.</summary>
@@ -58,7 +59,8 @@ internal static class ExitCode
     /// <summary>The object already exists.</summary>
     public const int Exists = 108;
 
-    /// <summary>The requested state cannot be reached.</summary>
+    /// <summary>The change is valid, but the scheduler cannot carry it out, for example a move to a node from which the
+    /// resource is banned.</summary>
     public const int CannotBeReached = 113;
 
     /// <summary>The node has quorum, but there is no coordinator yet.</summary>

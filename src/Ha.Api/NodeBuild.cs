@@ -32,19 +32,19 @@ internal static class NodeBuild
         return "";
     }
 
-    /// <summary>Returns an error if the change must wait for a rolling upgrade; otherwise null. The first release,
-    /// which publishes no version, stops at a change type that it does not know.</summary>
+    /// <summary>Returns an error if a member's version is too old for this change; otherwise null. The first release of
+    /// ha does not support ticket changes, and its daemon would stop on receiving one.</summary>
     public static string? TooOld(CibChange change, Cib cib) =>
         change is CibChange.SetTicket && OfFirstRelease(cib) is { } old
             ? $"{old} runs a version that knows no tickets: upgrade it first" : null;
 
-    /// <summary>Returns a member that runs the first release or has not published its version yet, or null if there is
-    /// none.</summary>
+    /// <summary>Returns the name of a member that has published no version, or null if there is none. Such a member
+    /// either runs the first release of ha, which never publishes one, or has only just joined.</summary>
     public static string? OfFirstRelease(Cib cib) => cib.Status.Nodes.FirstOrDefault(node =>
         node is { IsProcessUp: true, Join: "member" } && Of(node).Length == 0)?.Name;
 
-    /// <summary>Returns the change that publishes this node's version, or null if none is needed or possible at
-    /// present.</summary>
+    /// <summary>Returns the change that publishes this node's version. Returns null if that version is already
+    /// published, or if the node has not yet joined an active epoch.</summary>
     public static CibChange? PendingAnnouncement(ReplicaView view, string version) =>
         view.IsActive && view.Cib.Status.Find(view.Self) is { IsProcessUp: true, Join: "member" } own && Of(own) != version
             ? new CibChange.SetAttribute(view.Self, Attribute, version, IsPermanent: false, "") : null;

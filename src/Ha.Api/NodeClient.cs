@@ -58,7 +58,7 @@ internal sealed class NodeClient : IDisposable
         return Send(new HttpRequestMessage(HttpMethod.Post, path) { Content = content }, type, cancel);
     }
 
-    /// <summary>Forwards a proxied request.</summary>
+    /// <summary>Forwards a request from the web UI to the daemon.</summary>
     /// <returns>The streamed response, or an error.</returns>
     public async Task<(HttpResponseMessage? Answer, ErrorReply? Error)> Forward(
         HttpRequestMessage request, CancellationToken cancel)

@@ -3,7 +3,8 @@ using Ha.Resources.Linux;
 
 namespace Ha.Api;
 
-/// <summary>The credentials of a Unix socket's client, as reported by the kernel.</summary>
+/// <summary>The process, user and group IDs of the process at the other end of a Unix socket, as reported by the
+/// kernel.</summary>
 internal sealed record PeerCredentials(int ProcessId, int UserId, int GroupId)
 {
     private const int SocketLevel = 1;
@@ -32,7 +33,8 @@ internal sealed record PeerCredentials(int ProcessId, int UserId, int GroupId)
         }
     }
 
-    /// <summary>True for root, the daemon's user and members of haclient. Group membership is not cached.</summary>
+    /// <summary>True if this user may use the API: root, the daemon's own user or a member of haclient. Group
+    /// membership is looked up on every call.</summary>
     public bool MayUse(int ownUserId, IAccounts accounts) =>
         UserId == 0 || UserId == ownUserId || accounts.IsInGroup(UserId, GroupId, ClientGroup);
 

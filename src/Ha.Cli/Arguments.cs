@@ -116,6 +116,7 @@ internal static class Arguments
     private static string InvalidNameMessage(string text) =>
         $"'{UserText.Printable(text)}' cannot be a name: letters, digits, '_', '-', '.' and ':', at most {UserText.MaxNameLength}";
 
-    // Uses the configuration file's rule, so every configured name can be typed on the command line.
+    // Uses the same validation as the configuration file, so that every configured name is accepted on the command
+    // line.
     private static bool IsName(string text) => NameChecks.Problem(text) is null;
 }

@@ -4,8 +4,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Cli;
 
-/// <summary>The context of a modifying command that the daemon runs for POST /v1/act. The command records its change
-/// here instead of sending it, and the daemon then previews or proposes the change.</summary>
+/// <summary>Captures the change that a CLI command would send. The daemon uses this for POST /v1/act: it runs the CLI's
+/// command code with this context, then previews or proposes the captured change itself.</summary>
 internal sealed class ChangeInterceptor() : InProcessInvocation(mayColor: false)
 {
     private static readonly string[] s_verbs = ["move", "start", "stop", "cleanup", "pause", "resume"];
@@ -14,7 +14,8 @@ internal sealed class ChangeInterceptor() : InProcessInvocation(mayColor: false)
     /// <summary>The intercepted change; null if the command failed before producing one.</summary>
     public RequestedChange? Wanted { get; private set; }
 
-    /// <summary>True for commands that consist of exactly one change.</summary>
+    /// <summary>True if the command line is one that can be captured, that is, one that produces exactly one
+    /// change.</summary>
     public static bool CanIntercept(string[] words) =>
         words is ["node", var ofNode, ..] ? s_nodeVerbs.Contains(ofNode) : words is [var verb, ..] && s_verbs.Contains(verb);
 
@@ -27,9 +28,10 @@ internal sealed class ChangeInterceptor() : InProcessInvocation(mayColor: false)
             parsed.GetValue(flags.DryRun), parsed.GetValue(flags.Yes));
 }
 
-/// <summary>A change requested by a command line.</summary>
-/// <param name="Check">Returns an error for unknown names, or null.</param>
-/// <param name="Make">Builds the change from the current time.</param>
+/// <summary>A change captured from a command line by <see cref="ChangeInterceptor"/>.</summary>
+/// <param name="Check">Returns an error if the command names a resource or node that is not in the CIB; otherwise
+/// null.</param>
+/// <param name="Make">Builds the change, given the current time in Unix seconds.</param>
 /// <param name="Allowed">The resources that may stop or move; null allows all.</param>
 /// <param name="IsDryRun">True if --dry-run was given.</param>
 /// <param name="IsConfirmed">True if --yes was given.</param>

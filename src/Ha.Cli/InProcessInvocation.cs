@@ -7,8 +7,8 @@ namespace Ha.Cli;
 /// <param name="mayColor">True if the client's terminal supports color.</param>
 internal class InProcessInvocation(bool mayColor) : InvocationConfiguration
 {
-    // The commands and options that only query the daemon and return promptly. All others read files, wait or make
-    // changes.
+    // The commands that the daemon may run in its own process, each with its permitted options. They only query the
+    // daemon and return promptly. All other commands and options read files, wait or make changes.
     private static readonly Dictionary<string, string[]> s_allowedCommands = new(StringComparer.Ordinal)
     {
         ["status"] = ["--check", "--exit-code"],
@@ -22,7 +22,8 @@ internal class InProcessInvocation(bool mayColor) : InvocationConfiguration
     /// <summary>True if the client's terminal supports color.</summary>
     public bool MayColor => mayColor;
 
-    /// <summary>True if the daemon may run this command line in its own process for any viewer.</summary>
+    /// <summary>True if the daemon may run this command line in its own process, for any user with at least the viewer
+    /// role. This covers the read-only commands and shell completion requests.</summary>
     public static bool CanRunInProcess(string[] words) => words switch
     {
         [['[', ..] suggest, _] => suggest.StartsWith("[suggest:", StringComparison.Ordinal)

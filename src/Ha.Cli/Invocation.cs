@@ -84,7 +84,8 @@ internal sealed record Invocation
         }
     }
 
-    /// <summary>Prints one reply of a stream and flushes. JSON is written on a single line.</summary>
+    /// <summary>Prints one of a series of replies, as for --watch or --follow, and flushes the output. JSON is written
+    /// on a single line.</summary>
     public void PrintNext<T>(T reply, JsonTypeInfo<T> type, Func<T, string> text, Func<string, string>? paint = null)
     {
         if (Json)
@@ -118,7 +119,7 @@ internal sealed record Invocation
     /// <summary>Prints an error and returns its exit code.</summary>
     public int Fail(int code, string text) => Fail(new ErrorReply { Code = code, Text = text });
 
-    /// <summary>Writes an output file.</summary>
+    /// <summary>Writes text to a file.</summary>
     /// <returns>False, after printing the error, if the file cannot be written.</returns>
     public bool Write(string path, string text)
     {

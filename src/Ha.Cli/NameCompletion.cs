@@ -10,7 +10,8 @@ internal static class NameCompletion
     // Tab completion must not hang on a busy daemon.
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>Returns the completion source for an argument or option, selected by its name.</summary>
+    /// <summary>Returns a function that lists completions for an argument or option. The argument's name determines
+    /// whether it lists resources, nodes or both.</summary>
     public static Func<CompletionContext, IEnumerable<CompletionItem>> For(string argument) => _ =>
         Status() is { } status
             ? argument switch

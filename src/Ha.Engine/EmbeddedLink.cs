@@ -188,8 +188,8 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
             PollNodeList();
             foreach (var input in TakeInputs())
             {
-                // The view may have broken since a multicast was accepted. Drop the message then; the next view starts
-                // a new epoch anyway.
+                // The view may have become unusable since a multicast was accepted, for example through a lost message.
+                // Drop the multicast then; the next view starts a new epoch anyway.
                 state = input switch
                 {
                     ViewInput.Received { Message: EngineMessage.Nodes nodes } => OnNodeList(state, nodes.List),

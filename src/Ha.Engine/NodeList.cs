@@ -28,7 +28,7 @@ public sealed record NodeList
     /// <summary>The interval between heartbeats.</summary>
     public TimeSpan Heartbeat { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>How long an engine may be silent before it is considered failed.</summary>
+    /// <summary>How long a node may send no heartbeat before its peers consider it failed.</summary>
     public TimeSpan LostAfter { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>The highest node ID ever assigned. IDs are never reused.</summary>

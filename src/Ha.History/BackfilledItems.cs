@@ -2,8 +2,9 @@ using System.Data.Common;
 
 namespace Ha.History;
 
-/// <summary>Stores the items that were backfilled from other nodes. They arrive out of order, unlike the items in the
-/// append-only journal, so they have a table of their own ("told").</summary>
+/// <summary>Stores the history items that were backfilled, that is, fetched from other nodes to fill gaps. They arrive
+/// out of order and cannot go into Akka's append-only journal table, so they have their own table, named
+/// "told".</summary>
 internal static class BackfilledItems
 {
     /// <summary>Inserts items, replacing any with the same number, and applies the retention limit.</summary>
@@ -35,7 +36,8 @@ internal static class BackfilledItems
             command.With("@form", ItemCodec.FormatOf(item)).With("@message", ItemCodec.Encode(item)).ExecuteNonQuery();
         }
 
-        // Delete the items over the limit, and those older than the oldest item of a journal that is already full.
+        // Apply the retention limit to the backfilled items. If the journal table has reached the limit too, also
+        // delete the backfilled items that are older than its oldest item.
         command.CommandText = "SELECT number FROM told WHERE stream = @stream ORDER BY number DESC LIMIT 1 OFFSET @limit";
         var beyond = command.With("@limit", limit).ExecuteScalar() as long? ?? -1;
         command.CommandText = "DELETE FROM told WHERE stream = @stream AND number < @number";

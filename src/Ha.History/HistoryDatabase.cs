@@ -12,16 +12,18 @@ internal abstract class HistoryDatabase
 {
     private const int MaxSetAside = 3;
 
-    /// <summary>The linq2db provider name, used for writing.</summary>
+    /// <summary>The linq2db provider name with which Akka.Persistence writes to this database.</summary>
     public abstract string Provider { get; }
 
-    /// <summary>The connection string for the history writer.</summary>
+    /// <summary>The connection string that the <see cref="HistoryWriter"/> process passes to
+    /// Akka.Persistence.</summary>
     public abstract string Connection { get; }
 
     /// <summary>The SQL type for binary data of any length.</summary>
     public abstract string BytesType { get; }
 
-    /// <summary>The SQL query that counts the tables named @name.</summary>
+    /// <summary>An SQL query that checks whether a table exists. It returns the number of tables whose name equals the
+    /// @name parameter.</summary>
     protected abstract string TableCount { get; }
 
     /// <summary>Returns the configured database.</summary>
@@ -35,7 +37,8 @@ internal abstract class HistoryDatabase
         _ => new InMariaDb(server, password),
     };
 
-    /// <summary>Returns the stream's persistence ID in this database.</summary>
+    /// <summary>Returns the Akka persistence ID under which a history stream is stored. On a shared database server,
+    /// the ID is prefixed with the node's name.</summary>
     public virtual string IdOf(string stream) => stream;
 
     /// <summary>Opens a connection.</summary>
@@ -50,7 +53,7 @@ internal abstract class HistoryDatabase
     /// <summary>True if the exception means that the database is corrupt.</summary>
     public virtual bool IsCorruption(DbException failure) => false;
 
-    /// <summary>Renames the stored streams so that new ones can start.</summary>
+    /// <summary>Renames the stored data of the given history streams, so that a new, empty history can start.</summary>
     /// <returns>The name under which the old data is kept.</returns>
     public virtual string SetAside(IReadOnlyList<string> streams)
     {

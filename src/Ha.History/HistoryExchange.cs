@@ -2,16 +2,17 @@ using System.Collections.Concurrent;
 
 namespace Ha.History;
 
-/// <summary>The nodes that can be asked for missing history.</summary>
+/// <summary>The nodes from which this node can fetch missing history items.</summary>
 /// <param name="Present">The other nodes that are currently reachable.</param>
 /// <param name="All">All other configured nodes; empty if they are not known yet.</param>
 public sealed record HistoryPeers(IReadOnlyList<string> Present, IReadOnlyList<string> All);
 
-/// <summary>Backfills gaps in this node's history from other nodes, and answers their backfill requests. Transfers are
-/// throttled and use one peer at a time, because no cluster operation depends on them.</summary>
+/// <summary>Fills gaps in this node's history by fetching the missing items from other nodes (backfill), and serves the
+/// same requests from those nodes. Transfers are throttled and use one peer at a time, because no cluster operation
+/// depends on them.</summary>
 public sealed class HistoryExchange : IDisposable
 {
-    // A page of this many items is about 20 KB when compressed.
+    // The maximum number of history items in one response. That many items are about 20 KB when compressed.
     private const int MaxItems = 300;
     private const int MaxTextLength = 64 * 1024;
 
@@ -20,7 +21,8 @@ public sealed class HistoryExchange : IDisposable
     private readonly Func<HistoryPeers> _peers;
     private readonly Action<string, byte[]> _post;
 
-    // Only the latest request of each node is kept, because a new request makes the previous answer useless.
+    // The backfill requests waiting to be served, by node. Only a node's latest request is kept, because the node no
+    // longer waits for a response to an earlier one.
     private readonly ConcurrentDictionary<string, HistorySyncMessage.Question> _questions = new(StringComparer.Ordinal);
     private readonly SemaphoreSlim _asked = new(0);
 
@@ -252,19 +254,21 @@ public sealed class HistoryExchange : IDisposable
 /// <summary>The delays and timeouts of the history backfill between nodes.</summary>
 public sealed record ExchangePace
 {
-    /// <summary>The delay between a membership change, or another trigger, and the first request.</summary>
+    /// <summary>The delay between a trigger, such as a membership change or a new gap, and the first backfill request.
+    /// It keeps the backfill from competing with a failover.</summary>
     public TimeSpan SettleDelay { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The delay between two pages. With the default, a full 40 MB history takes a few minutes.</summary>
+    /// <summary>The pause between receiving one page of history items and requesting the next. With the default,
+    /// transferring a full 40 MB history takes a few minutes.</summary>
     public TimeSpan PageDelay { get; init; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The timeout for an answer.</summary>
+    /// <summary>How long to wait for a peer's response before the backfill request is sent again.</summary>
     public TimeSpan AnswerTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>The number of attempts for each request. Direct messages can be dropped while log replication has data
-    /// to send.</summary>
+    /// <summary>The number of times that a backfill request is sent before the peer is skipped. Retries are needed
+    /// because the engine may drop these messages while it is busy replicating the log.</summary>
     public int MaxAttempts { get; init; } = 5;
 
-    /// <summary>The retry interval while gaps remain.</summary>
+    /// <summary>The interval between backfill attempts while the history still has gaps.</summary>
     public TimeSpan RetryInterval { get; init; } = TimeSpan.FromSeconds(15);
 }

@@ -2,7 +2,8 @@ using System.Text.Json;
 
 namespace Ha.History;
 
-/// <summary>A range of a history stream that this node missed or lost.</summary>
+/// <summary>A range of item numbers that is missing from one of this node's history streams, for example because the
+/// node was offline.</summary>
 /// <param name="Stream">The stream's name.</param>
 /// <param name="Above">The exclusive lower bound of the missing item numbers.</param>
 /// <param name="Below">The exclusive upper bound of the missing item numbers.</param>
@@ -14,7 +15,8 @@ public sealed record HistoryGap(string Stream, long Above, long Below, IReadOnly
 /// <param name="database">The path of the database file.</param>
 internal sealed class HistoryGaps(string database)
 {
-    // Beyond this limit, such as on a flapping node, gaps are merged. Peers then send some items that are not needed.
+    // The maximum number of gaps in the list. A flapping node can exceed it, and its gaps are then merged into larger
+    // ones. As a result, peers send some items that this node already has.
     private const int MaxGaps = 50;
 
     private readonly Lock _gate = new();

@@ -1,15 +1,15 @@
 namespace Ha.History;
 
-/// <summary>An item stored in the history: an event, a configuration revision, or a step of the cluster
-/// state.</summary>
+/// <summary>An item stored in the history: an event, a configuration revision, or a snapshot of or change to the
+/// cluster state.</summary>
 public abstract record HistoryItem
 {
     private protected HistoryItem()
     {
     }
 
-    /// <summary>The sequence number. Later items have higher numbers, and a stream stores each number only
-    /// once.</summary>
+    /// <summary>The item's position in its history stream. Later items have higher numbers, and a stream stores each
+    /// number only once.</summary>
     public required long Number { get; init; }
 
     /// <summary>The time at which the item happened.</summary>
@@ -19,7 +19,8 @@ public abstract record HistoryItem
 /// <summary>A cluster event with a human-readable description.</summary>
 public sealed record PastEvent : HistoryItem
 {
-    /// <summary>The kind of the node-local events about the history storage itself.</summary>
+    /// <summary>The <see cref="Kind"/> of the events that report on the history storage itself. They stay on this node
+    /// and are not sent to peers.</summary>
     public const string OfHistory = "history";
 
     /// <summary>The event category: config, plan, op, fence, member and so on.</summary>
@@ -34,13 +35,13 @@ public sealed record PastEvent : HistoryItem
     /// <summary>The affected resource; empty for none.</summary>
     public string Resource { get; init; } = "";
 
-    /// <summary>The one-sentence description.</summary>
+    /// <summary>A one-sentence description of the event, for display to users.</summary>
     public string Text { get; init; } = "";
 
     /// <summary>The user who caused the event; empty if the cluster acted on its own.</summary>
     public string Who { get; init; } = "";
 
-    /// <summary>The reason that the user gave; empty for none.</summary>
+    /// <summary>The reason that the user gave for the command that caused the event; empty for none.</summary>
     public string Why { get; init; } = "";
 }
 
@@ -53,7 +54,7 @@ public sealed record PastRevision : HistoryItem
     /// <summary>The node on which the revision was applied; empty if unknown on this node.</summary>
     public string From { get; init; } = "";
 
-    /// <summary>The reason that the user gave; empty for none.</summary>
+    /// <summary>The reason that the user gave when applying the revision; empty for none.</summary>
     public string Why { get; init; } = "";
 
     /// <summary>The serialized configuration, which is opaque to the history.</summary>

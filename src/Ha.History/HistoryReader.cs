@@ -6,8 +6,9 @@ namespace Ha.History;
 /// needs.</summary>
 internal static class HistoryReader
 {
-    // Items are ordered by number, but clock adjustments can put their timestamps slightly out of order. So the scan
-    // ends only after this many consecutive items outside the range.
+    // A query scans from the newest item to the oldest, and stops after this many consecutive items that are too old to
+    // match. Stopping at the first one could miss items, because clock adjustments can put timestamps slightly out of
+    // order.
     private const int ItemsBeyond = 1000;
 
     // Queries are paged, because some databases send the whole result set even if it is not read.
@@ -27,11 +28,11 @@ internal static class HistoryReader
         ORDER BY number DESC LIMIT @rows
         """;
 
-    /// <summary>Returns the matching items, oldest first.</summary>
-    /// <param name="database">The database; null to search only the spooled items.</param>
-    /// <param name="waiting">The spooled items. Read them before calling this method, so that an item being moved into
-    /// the database is not missed.</param>
-    /// <param name="told">The spooled items that were backfilled from other nodes, in any order.</param>
+    /// <summary>Returns the matching items of a history stream, oldest first.</summary>
+    /// <param name="database">The database; null to search only the items passed in.</param>
+    /// <param name="waiting">This node's items that are still in the spool file. Read the spool before calling this
+    /// method, so that an item being moved into the database is not missed.</param>
+    /// <param name="told">The items from other nodes that are still in the spool file, in any order.</param>
     /// <param name="stream">The stream's name.</param>
     /// <param name="query">The filter.</param>
     /// <param name="cancel">Cancels the search.</param>
@@ -71,8 +72,9 @@ internal static class HistoryReader
         return [.. found];
     }
 
-    /// <summary>Returns the highest item number that this node recorded itself. Returns 0 if there is none or the
-    /// database is corrupt; the next write detects the corruption and starts a new database.</summary>
+    /// <summary>Returns the highest item number that this node recorded itself, ignoring items fetched from other
+    /// nodes. Returns 0 if there is none or the database is corrupt; the next write detects the corruption and starts a
+    /// new database.</summary>
     public static long LastNumber(HistoryDatabase database, IReadOnlyList<HistoryItem> waiting, string stream)
     {
         try
@@ -87,8 +89,8 @@ internal static class HistoryReader
         }
     }
 
-    /// <summary>Returns the lowest item number of a stream that has reached its retention limit; 0 if the stream is
-    /// below the limit.</summary>
+    /// <summary>Returns the number of the oldest item in a history stream if the stream has reached its retention
+    /// limit; otherwise 0.</summary>
     public static long OldestOfFull(HistoryDatabase database, string stream, long limit)
     {
         using var connection = database.Open();
@@ -111,8 +113,9 @@ internal static class HistoryReader
             ? Rows(database, connection, "journal", JournalQuery, stream, first + 1, 1).FirstOrDefault()?.Number ?? 0 : 0;
     }
 
-    // Merges two sequences sorted by descending number. On a tie, the more complete item comes first, and the caller
-    // skips the other.
+    // Merges two item sequences that are sorted by descending number. If both have an item with the same number, the
+    // first sequence's item comes first, unless it is a revision that lacks its user and node. The caller skips the
+    // second of the two.
     private static IEnumerable<HistoryItem> Merge(IEnumerable<HistoryItem> one, IEnumerable<HistoryItem> other)
     {
         using var left = one.GetEnumerator();
@@ -139,8 +142,8 @@ internal static class HistoryReader
             database, connection, "journal", JournalQuery, stream,
             below == long.MaxValue ? below : FindSequenceNumber(database, connection, stream, below));
 
-    // Binary search for the exclusive upper bound of the journal sequence numbers whose items are numbered below
-    // "below". Item numbers increase with sequence numbers.
+    // Converts an exclusive upper bound on item numbers to an exclusive upper bound on Akka's journal sequence numbers.
+    // A binary search works because both numbers increase together.
     private static long FindSequenceNumber(
         HistoryDatabase? database, DbConnection? connection, string stream, long below)
     {
@@ -199,7 +202,8 @@ internal static class HistoryReader
                 yield return item;
             }
 
-            // If a page had no decodable row, such as rows from a newer version, continue with the next page.
+            // A query with a row limit normally ends after one page. It continues if no row of the page could be
+            // decoded, as with rows written by a newer version.
             isMore = rows == Math.Min(most, PageSize) && (most == int.MaxValue || page.Count == 0);
         }
     }

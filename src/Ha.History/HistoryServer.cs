@@ -13,11 +13,13 @@ public sealed record HistoryServer(Uri Address, string Owner)
     private const string MariaDb = "mariadb";
     private const string ModeKey = "?sslmode=";
 
-    // The timeouts suit the background writer. Interactive queries have their own overall timeout.
+    // These timeouts are chosen for the background history writer. A user's history query is also limited by its own
+    // overall timeout.
     private const int ConnectSeconds = 5;
     private const int CommandSeconds = 60;
 
-    // The sslmode values, and at the same indexes their equivalents in Npgsql and MySqlConnector.
+    // The sslmode values that a database URL may have. The next two arrays hold their Npgsql and MySqlConnector
+    // equivalents, in the same order.
     private static readonly string[] s_sslModes = ["disable", "prefer", "require", "verify-full"];
 
     private static readonly SslMode[] s_ofPostgres =

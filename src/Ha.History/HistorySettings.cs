@@ -13,8 +13,9 @@ public sealed record HistorySettings(string Path)
     /// may have changed.</summary>
     public Func<(string Error, string Secret)> Password { get; init; } = static () => ("", "");
 
-    /// <summary>How long new items stay only in memory before they are spooled, so that the write does not slow down a
-    /// failover. Items lost in a crash during this time are backfilled from other nodes.</summary>
+    /// <summary>How long new items stay only in memory before they are appended to the spool file. The delay keeps the
+    /// write from slowing down a failover. Items lost in a crash during this time are fetched again from other
+    /// nodes.</summary>
     public TimeSpan WriteDelay { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>The interval at which the spool is flushed to the database, unless it grows large first. Each flush

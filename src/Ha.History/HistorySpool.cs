@@ -15,14 +15,14 @@ internal sealed class HistorySpool(string database)
     // Serializes reads with renames, so that a reader neither misses an item nor sees it twice.
     private readonly Lock _gate = new();
 
-    /// <summary>Returns the spool's stream name for the items of a stream that were backfilled from other
-    /// nodes.</summary>
+    /// <summary>Returns the name under which the spool stores the items of a history stream that were fetched from
+    /// other nodes. The name keeps them apart from this node's own items.</summary>
     public static string BackfillStreamOf(string stream) => $"told/{stream}";
 
-    /// <summary>The file to which new items are appended.</summary>
+    /// <summary>The path of the spool file to which new items are appended.</summary>
     private string New => database + ".new";
 
-    /// <summary>The file that is being flushed to the database.</summary>
+    /// <summary>The path of the spool file whose items are being flushed to the database.</summary>
     public string Taken => database + ".taken";
 
     /// <summary>True if the spool is large enough to need an immediate flush.</summary>

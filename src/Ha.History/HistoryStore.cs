@@ -24,9 +24,9 @@ public sealed class HistoryStore : IDisposable
 
     /// <summary>Starts the background thread.</summary>
     /// <param name="settings">The storage location and the intervals.</param>
-    /// <param name="streams">The streams to persist.</param>
-    /// <param name="keep">Runs <see cref="HistoryWriter"/> in a separate process. Stops waiting for it when the daemon
-    /// shuts down.</param>
+    /// <param name="streams">The history streams to persist.</param>
+    /// <param name="keep">Runs <see cref="HistoryWriter"/> in a separate process and waits for its result. Its token
+    /// cancels the wait when the daemon shuts down.</param>
     /// <param name="tell">Receives storage failure and recovery messages. Called on the background thread.</param>
     public HistoryStore(
         HistorySettings settings, IReadOnlyList<HistoryStream> streams,
@@ -42,8 +42,8 @@ public sealed class HistoryStore : IDisposable
     /// <summary>The ranges of history that this node is missing.</summary>
     internal HistoryGaps Gaps => _gaps;
 
-    /// <summary>True once the stored items and the gaps are known. Until then, backfill requests from other nodes are
-    /// not answered.</summary>
+    /// <summary>True once the background thread has compared the stored history with the new items and recorded any
+    /// gaps. Until then, other nodes' requests for history items are not answered.</summary>
     internal bool IsReady { get; private set; }
 
     /// <summary>Called on the background thread when a new gap is found.</summary>
@@ -52,8 +52,8 @@ public sealed class HistoryStore : IDisposable
     /// <summary>Signals that new items are available. Does not block.</summary>
     public void NotifyNewItems() => _wake.Set();
 
-    /// <summary>Queries one stream. If the database fails or times out, returns the spooled items and the
-    /// error.</summary>
+    /// <summary>Queries one history stream. If the database fails or times out, the result has the error and only the
+    /// matching items that are still in the spool file.</summary>
     public async Task<HistoryAnswer> Read(string stream, HistoryQuery query, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -231,8 +231,8 @@ public sealed class HistoryStore : IDisposable
         }
     }
 
-    // Called when the history has higher numbers than the replicated log, which means that it belongs to an earlier
-    // cluster.
+    // Moves the stored history aside and starts an empty one. Called when a stored item has a higher number than the
+    // current cluster can have produced, which means that the history belongs to an earlier cluster.
     private void StartNewHistory()
     {
         FlushToDatabase();

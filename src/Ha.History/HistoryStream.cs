@@ -1,6 +1,7 @@
 namespace Ha.History;
 
-/// <summary>A stream of history items of one kind, and the source of its new items.</summary>
+/// <summary>A numbered sequence of history items of one kind (events, configuration revisions or state changes), with
+/// the callbacks that supply its new items.</summary>
 /// <param name="Name">The stream's name in the database.</param>
 /// <param name="Limit">The number of items to retain. Older items are deleted.</param>
 /// <param name="After">Returns the items with a number above the given one, oldest first. Must be fast and
@@ -10,8 +11,8 @@ namespace Ha.History;
 public sealed record HistoryStream(
     string Name, long Limit, Func<long, IReadOnlyList<HistoryItem>> After, Func<long> Newest)
 {
-    /// <summary>Returns the gaps between the last stored number and the given new items. The gaps may belong to any
-    /// stream.</summary>
+    /// <summary>Takes the number of the last stored item and the new items, and returns the ranges of items that are
+    /// missing before the new ones. A returned gap may also belong to another history stream.</summary>
     public Func<long, IReadOnlyList<HistoryItem>, IEnumerable<HistoryGap>> GapsBefore { get; init; } =
         static (_, _) => [];
 

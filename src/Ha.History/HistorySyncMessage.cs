@@ -4,24 +4,27 @@ using System.Text.Json;
 
 namespace Ha.History;
 
-/// <summary>A direct message of the history backfill protocol between nodes.</summary>
+/// <summary>A message with which a node fetches missing history items from another node (backfill). It is sent directly
+/// to the peer, not through the replicated log.</summary>
 internal abstract record HistorySyncMessage
 {
     private HistorySyncMessage()
     {
     }
 
-    /// <summary>A request for a range of items.</summary>
-    /// <param name="Asker">Identifies the requesting daemon's incarnation, so that a restarted daemon ignores late
-    /// answers.</param>
-    /// <param name="Stream">The stream's name.</param>
+    /// <summary>A request for a range of history items.</summary>
+    /// <param name="Asker">A value that is unique to this run of the requesting daemon, so that a restarted daemon
+    /// ignores responses to its earlier requests.</param>
+    /// <param name="Stream">The history stream's name.</param>
     /// <param name="Above">The exclusive lower bound of the item numbers.</param>
     /// <param name="Below">The exclusive upper bound of the item numbers.</param>
     public sealed record Question(long Asker, string Stream, long Above, long Below) : HistorySyncMessage;
 
-    /// <summary>The newest items of the requested range, as many as fit into one message.</summary>
+    /// <summary>The response to a request: the newest items of the requested range, as many as fit into one
+    /// message.</summary>
     /// <param name="Asked">The request being answered.</param>
-    /// <param name="From">The answer contains all of the sender's items in the range above this number.</param>
+    /// <param name="From">An item number. The response has all of the sender's items from this number to the top of the
+    /// range; older ones need another request.</param>
     /// <param name="IsWhole">True if the sender has no gaps in the range, so that no other node needs to be
     /// asked.</param>
     /// <param name="Items">The items, oldest first.</param>

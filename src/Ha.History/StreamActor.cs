@@ -19,7 +19,8 @@ internal sealed class StreamActor(string stream, long limit, IReadOnlyList<Histo
     /// <inheritdoc/>
     public override string PersistenceId => stream;
 
-    /// <summary>No replay is needed, only the last sequence number.</summary>
+    /// <summary>Disables Akka's replay of stored events at startup. This actor needs only the last sequence
+    /// number.</summary>
     public override Recovery Recovery => Recovery.None;
 
     /// <inheritdoc/>

@@ -72,19 +72,19 @@ public readonly unsafe partial record struct FileStat(
 /// <summary>The type of a file system object.</summary>
 public enum FileKind
 {
-    /// <summary>A regular file.</summary>
+    /// <summary>A regular file (S_IFREG).</summary>
     File,
 
-    /// <summary>A directory.</summary>
+    /// <summary>A directory (S_IFDIR).</summary>
     Folder,
 
-    /// <summary>A symbolic link.</summary>
+    /// <summary>A symbolic link (S_IFLNK). Reported only by queries that do not follow links.</summary>
     Link,
 
-    /// <summary>A named pipe.</summary>
+    /// <summary>A named pipe (S_IFIFO).</summary>
     Pipe,
 
-    /// <summary>A Unix socket.</summary>
+    /// <summary>A Unix domain socket (S_IFSOCK).</summary>
     Socket,
 
     /// <summary>A block or character device.</summary>

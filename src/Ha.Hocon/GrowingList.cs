@@ -8,8 +8,8 @@ internal sealed class GrowingList(List<Layer> layers)
     private List<HoconValue>? _items;
     private Position _at;
 
-    /// <summary>Returns the list to append if the node is a += and the key currently holds a list or nothing; otherwise
-    /// null.</summary>
+    /// <summary>Returns the items to append if the syntax node is a += and the key's value so far is a list or unset.
+    /// Otherwise returns null.</summary>
     public HoconNode.List? MayTake(HoconNode node) =>
         node is HoconNode.Concatenation { Parts: [HoconNode.Before, HoconNode.List added] }
         && (_items is not null || layers is [] or [Layer.Known { Value: HoconArray }])

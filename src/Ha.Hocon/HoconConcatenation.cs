@@ -6,8 +6,9 @@ namespace Ha.Hocon;
 /// these kinds is an error.</summary>
 internal static class HoconConcatenation
 {
-    /// <summary>Concatenates the resolved parts. Returns no layers, a single value, or the objects to merge in
-    /// order.</summary>
+    /// <summary>Concatenates the resolved parts of a value. Returns one <see cref="Layer"/> for a string or a list, or
+    /// one for each object to merge, in order. Returns an empty list if no part has a value or after an
+    /// error.</summary>
     public static IReadOnlyList<Layer> Join(
         HoconNode.Concatenation concatenation, IReadOnlyList<(HoconNode Node, IReadOnlyList<Layer> Layers)> parts,
         DiagnosticList diagnostics)

@@ -5,7 +5,7 @@ public interface IHoconFiles
 {
     /// <summary>Returns the content of a file; null if it does not exist or may not be read.</summary>
     /// <param name="path">The path, relative to the configuration directory.</param>
-    /// <param name="silent">The full path if the access timed out, so that the file's state is unknown; otherwise
+    /// <param name="silent">Set to the file's full path if the access timed out, as on a hung network mount; otherwise
     /// empty.</param>
     byte[]? Read(string path, out string silent);
 }

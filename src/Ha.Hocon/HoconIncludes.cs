@@ -20,7 +20,8 @@ internal sealed class HoconIncludes(
     private HoconIncludes(HoconIncludes outer, IReadOnlyList<string> chain, IReadOnlyList<IReadOnlyList<string>> scopes)
         : this(outer.Files, chain, scopes) => _tally = outer._tally;
 
-    /// <summary>The key paths at which this file was included, innermost first.</summary>
+    /// <summary>The key paths of the objects into which this file and its including files were included, innermost
+    /// first. Substitutions in the file are looked up relative to each of them.</summary>
     public IReadOnlyList<IReadOnlyList<string>> Scopes => scopes;
 
     /// <summary>Returns the include context for another top-level file of the same document.</summary>

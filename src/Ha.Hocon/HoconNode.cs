@@ -51,10 +51,11 @@ internal abstract record HoconNode(Position At)
         public string Text => $"${{{(IsOptional ? "?" : "")}{string.Join('.', Path)}}}";
     }
 
-    /// <summary>The previous value of the same key, to which += appends.</summary>
+    /// <summary>A placeholder for the key's previous value. The parser turns a += into a concatenation that starts with
+    /// this node.</summary>
     public sealed record Before(Position At) : HoconNode(At);
 
-    /// <summary>Adjacent values and the whitespace between them.</summary>
+    /// <summary>A HOCON value concatenation: several values on one line, with the whitespace between them.</summary>
     public sealed record Concatenation(Position At, IReadOnlyList<HoconNode> Parts) : HoconNode(At);
 
     /// <summary>The whitespace between two values of a concatenation.</summary>

@@ -1,13 +1,13 @@
 namespace Ha.Hocon;
 
-/// <summary>Merges objects and resolves substitutions in a HOCON syntax tree. Each key path is a <see cref="Slot"/>
-/// that holds its assigned values in order. A reference to a slot that is currently being resolved (a self-reference)
-/// sees only the earlier values.</summary>
+/// <summary>Merges objects and resolves substitutions in a HOCON syntax tree. Each key path has a <see cref="Slot"/>
+/// that lists the values assigned to the key, in order. A substitution that refers to the key being resolved (a
+/// self-reference) uses only the values assigned before it.</summary>
 internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment environment)
 {
-    /// <summary>The limit on the total size that substitutions produce, so that a small file cannot exhaust memory. The
-    /// size counts string characters plus 16 for each value. A thousand uses of a large template stay far below
-    /// it.</summary>
+    /// <summary>The limit on the total size of the values that substitutions produce, so that a small file cannot
+    /// exhaust memory. Each value counts as 16 plus the length of its text. A thousand uses of a large template stay
+    /// far below the limit.</summary>
     public const int MaxExpandedLength = 8 * 1024 * 1024;
 
     /// <summary>The maximum recursion depth when substitutions refer to other substitutions.</summary>
@@ -25,7 +25,8 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
         return ValueOf(_root, null, root.At);
     }
 
-    // Returns null if the slot has no value. "source" is the substitution being resolved, used for reporting a cycle.
+    // Returns the fully resolved value of a key; null if the key has no value. "source" is the substitution being
+    // resolved, used for reporting a cycle.
     private HoconValue? ValueOf(Slot slot, HoconNode.Substitution? source, Position at)
     {
         if (slot.IsDone || _isGivenUp)
@@ -101,7 +102,8 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
         }
     }
 
-    // Returns the slot's effective layers: none, one scalar or list, or the objects to merge.
+    // Evaluates the values assigned to a key and returns those that are not overridden. The result is empty, one scalar
+    // or list, or the objects to merge.
     private List<Layer> Expand(Slot slot, Position at)
     {
         if (slot.Expanded is { } known)
@@ -125,8 +127,8 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
         for (var index = first; index < slot.Layers.Count; index++)
         {
             slot.ExpandingAt = index;
-            // Reuse the result of the earlier layers. Recomputing it for each self-reference would take exponential
-            // time.
+            // Let a self-reference reuse the result of the key's earlier assignments. Recomputing that result for each
+            // self-reference would take exponential time.
             slot.SoFar = index > first ? growing.SoFar : null;
             if (index > first && slot.Layers[index] is Layer.Written { Node: var node }
                 && growing.MayTake(node) is { } more)
@@ -165,7 +167,8 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
         _ => [],
     };
 
-    // Returns the value of another slot. An object stays a link, so that its fields are resolved lazily.
+    // Returns the value of the key that a substitution refers to. An object is returned as a link, so that its fields
+    // are resolved lazily.
     private IReadOnlyList<Layer> Follow(Slot target, HoconNode.Substitution source, bool isDirect) =>
         Expand(target, source.At) switch
         {
@@ -207,7 +210,8 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
         var items = new List<HoconValue>();
         foreach (var item in list.Items)
         {
-            // Each element gets its own slot, so that duplicate keys inside it are merged.
+            // Resolve each list element like the value of a key, so that duplicate keys inside an object element are
+            // merged.
             var layers = item is HoconNode.Object ? [new Layer.Written(item)] : Evaluate(item, slot, index);
             if (ValueOf(new Slot([.. layers]), item as HoconNode.Substitution, item.At) is { } value)
             {

@@ -20,8 +20,8 @@ internal abstract record Layer(Position At)
     /// <summary>True for an object, which can be merged with other objects.</summary>
     public bool IsObject => this is Link or Written { Node: HoconNode.Object };
 
-    /// <summary>True if this layer overrides all earlier ones. They stay reachable only through a
-    /// self-reference.</summary>
+    /// <summary>True if this value replaces all values assigned to the key earlier, instead of merging with them. Only
+    /// a self-reference can still reach those values.</summary>
     public bool Hides => this is Known or Written { Node: HoconNode.Scalar or HoconNode.List };
 }
 
@@ -38,20 +38,22 @@ internal sealed class Slot(List<Layer> layers)
     /// <summary>The files in which the key occurs, in order.</summary>
     public IReadOnlyList<string> Files { get; init; } = [];
 
-    /// <summary>The slots of the fields, created on demand.</summary>
+    /// <summary>The resolution state of each field of this key's object, by field name. Entries are created on
+    /// demand.</summary>
     public Dictionary<string, Slot> Children { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>A cache for <see cref="Before"/>, keyed by layer count.</summary>
+    /// <summary>Caches the results of <see cref="Before"/>, keyed by its count argument.</summary>
     public Dictionary<int, Slot> Earlier { get; } = [];
 
-    /// <summary>The effective layers; null until they are computed.</summary>
+    /// <summary>The evaluated values of this key that no later assignment overrides: one scalar or list, or the objects
+    /// to merge. Null until they are computed.</summary>
     public List<Layer>? Expanded { get; set; }
 
-    /// <summary>The index of the layer being resolved; -1 for none.</summary>
+    /// <summary>The index in <see cref="Layers"/> of the assignment that is being evaluated; -1 if none is.</summary>
     public int ExpandingAt { get; set; } = -1;
 
-    /// <summary>Returns the result of the layers before <see cref="ExpandingAt"/>; null if it is not
-    /// available.</summary>
+    /// <summary>Returns the combined value of the assignments before index <see cref="ExpandingAt"/>, for use by a
+    /// self-reference. The delegate is null if that value is not available.</summary>
     public Func<List<Layer>>? SoFar { get; set; }
 
     /// <summary>True while the value is being computed. Used to detect cycles.</summary>
@@ -63,7 +65,8 @@ internal sealed class Slot(List<Layer> layers)
     /// <summary>The resolved value; null if the key is undefined.</summary>
     public HoconValue? Value { get; set; }
 
-    /// <summary>Returns a slot with only the first <paramref name="count"/> layers.</summary>
+    /// <summary>Returns this key as it was after its first <paramref name="count"/> assignments. A self-reference is
+    /// resolved against the result.</summary>
     public Slot Before(int count)
     {
         if (!Earlier.TryGetValue(count, out var before))

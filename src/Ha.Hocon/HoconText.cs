@@ -50,7 +50,7 @@ internal sealed class HoconText(string file, string text)
         }
     }
 
-    /// <summary>True if the text at the mark follows a comma on the same line.</summary>
+    /// <summary>True if the last non-blank character before the saved position is a comma on the same line.</summary>
     public bool IsAfterComma(Mark mark)
     {
         var index = mark.Index - 1;

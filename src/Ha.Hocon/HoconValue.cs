@@ -8,8 +8,9 @@ public abstract class HoconValue
     /// <summary>The source position of the value.</summary>
     public Position At { get; }
 
-    /// <summary>The approximate size, for the expansion limit: string characters plus 16 for each value. Shared values
-    /// count once for each use.</summary>
+    /// <summary>The approximate size of this value, which counts toward <see cref="HoconResolver.MaxExpandedLength"/>.
+    /// Each value, including nested ones, counts as 16 plus the length of its text. Shared values count once for each
+    /// use.</summary>
     internal long Weight { get; private protected init; }
 
     /// <summary>The value's type as a phrase for messages, such as "a list".</summary>
@@ -89,7 +90,7 @@ public sealed class HoconScalar : HoconValue
     }
 }
 
-/// <summary>A HOCON list.</summary>
+/// <summary>A resolved HOCON list, written as [a, b] in the source.</summary>
 public sealed class HoconArray : HoconValue
 {
     internal HoconArray(Position at, IReadOnlyList<HoconValue> items)
@@ -99,14 +100,15 @@ public sealed class HoconArray : HoconValue
         Weight = items.Aggregate(16L, (sum, item) => Math.Min(sum + item.Weight, int.MaxValue));
     }
 
-    /// <summary>The elements of the list.</summary>
+    /// <summary>The elements of the list, in source order.</summary>
     public IReadOnlyList<HoconValue> Items { get; }
 
     /// <inheritdoc/>
     public override string Kind => "a list";
 }
 
-/// <summary>A HOCON object.</summary>
+/// <summary>A resolved HOCON object, in which duplicate keys are already merged, so that each field name is
+/// unique.</summary>
 public sealed class HoconObject : HoconValue
 {
     private readonly Dictionary<string, HoconField> _byName;

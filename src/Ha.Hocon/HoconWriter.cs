@@ -10,10 +10,10 @@ public static class HoconWriter
     /// <summary>Creates a string value, which is quoted on output only if necessary.</summary>
     public static HoconValue Text(string text) => new HoconScalar(s_nowhere, text, isQuoted: !IsPlain(text));
 
-    /// <summary>Creates the literal null.</summary>
+    /// <summary>Creates the HOCON literal null, as opposed to the string "null".</summary>
     public static HoconValue Null() => new HoconScalar(s_nowhere, "null", isQuoted: false);
 
-    /// <summary>Creates a list.</summary>
+    /// <summary>Creates a HOCON list with the given items, in order.</summary>
     public static HoconValue List(IEnumerable<HoconValue> items) => new HoconArray(s_nowhere, [.. items]);
 
     /// <summary>Creates an object. If two fields have the same name, the first is kept.</summary>

@@ -41,7 +41,8 @@ internal static class PropertiesFile
             entries.Add((path, new HoconNode.Entry(at, path[0], node)));
         }
 
-        // Drop a value whose name is also the prefix of other names, regardless of their order.
+        // Drop a property whose name is also the parent of another property, such as "a" if "a.b" exists. The order of
+        // the lines does not matter.
         var inner = entries
             .SelectMany(
                 item => Enumerable.Range(1, item.Path.Length - 1).Select(count => string.Join('.', item.Path[..count])))

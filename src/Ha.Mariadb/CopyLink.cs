@@ -7,8 +7,8 @@ using System.Security.Cryptography.X509Certificates;
 namespace Ha.Mariadb;
 
 /// <summary>The TLS connection over which a backup is streamed from one host to another. Each side accepts only one
-/// certificate, whose fingerprint it received through the cluster log. The data is sent in length-prefixed chunks, and
-/// the final chunk indicates whether the backup is complete.</summary>
+/// certificate, whose fingerprint the peer published in a node attribute. The data is sent in length-prefixed chunks,
+/// and the final chunk indicates whether the backup is complete.</summary>
 internal sealed class CopyLink : IDisposable
 {
     private const int ChunkBytes = 256 * 1024;

@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace Ha.Mariadb;
 
-/// <summary>Parses and combines GTID positions. MariaDB writes a position as comma-separated domain-server-sequence
-/// triples. The cluster uses only domain 0, and with <c>gtid_strict_mode</c> its sequence numbers only increase, even
-/// across failovers. A MySQL position is a <see cref="GtidSet"/>, whose size increases in the same way within one
-/// history.</summary>
+/// <summary>Parses and combines GTID positions. A MariaDB position is a comma-separated list of domain-server-sequence
+/// triples. The cluster uses only domain 0, whose sequence numbers never decrease under <c>gtid_strict_mode</c>, even
+/// across failovers. A MySQL position is a <see cref="GtidSet"/>, and the size of the set serves as its sequence
+/// number.</summary>
 public static class GtidText
 {
     /// <summary>Returns the sequence number in domain 0 (MariaDB) or the size of the GTID set (MySQL); 0 if there are

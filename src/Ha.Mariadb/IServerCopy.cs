@@ -5,11 +5,11 @@ namespace Ha.Mariadb;
 /// <summary>A method of copying the primary's data to another host, to initialize or rebuild a replica.</summary>
 internal interface IServerCopy
 {
-    /// <summary>True if the primary was made read-only for a copy. It accepts writes again when the copy
-    /// ends.</summary>
+    /// <summary>True while the primary is kept read-only so that a copy can finish.</summary>
     bool IsHoldingWrites { get; }
 
-    /// <summary>Performs the primary's side of copying. Called once in each reconcile pass of the primary.</summary>
+    /// <summary>Serves other nodes' requests for a copy. The primary's agent calls this in each pass of its reconcile
+    /// loop.</summary>
     Task Serve(CancellationToken cancel);
 
     /// <summary>Fills an empty directory with the data of the primary named in the sync record.</summary>

@@ -3,15 +3,15 @@ using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 
-/// <summary>Publishes and reads the node attributes that <see cref="LineageChecks"/> needs for MySQL. Each value is an
-/// era (promotion number) and a GTID set. Nothing is published for MariaDB.</summary>
+/// <summary>Publishes and reads the node attributes that <see cref="LineageChecks"/> needs to detect diverged MySQL
+/// servers. Each value is an era (promotion number) and a GTID set. Nothing is published for MariaDB.</summary>
 internal sealed class LineageAttributes(MariadbServer server)
 {
     private const string LineageName = "lineage";
     private const string HeldName = "held";
 
-    /// <summary>Saves and publishes the lineage of the local server, which must be the primary of the given sync
-    /// record.</summary>
+    /// <summary>Saves and publishes the local primary's lineage: all GTIDs that it has or can ever assign. The local
+    /// server must be the primary named in <paramref name="record"/>.</summary>
     /// <returns>An error message, or empty on success.</returns>
     public async Task<string> PublishLineage(SyncRecord record, MariadbStatus status, CancellationToken cancel)
     {
@@ -25,12 +25,12 @@ internal sealed class LineageAttributes(MariadbServer server)
         return await Publish(LineageName, record, lineage, cancel);
     }
 
-    /// <summary>Returns the lineage of the sync record's primary, or null if the primary has not published
-    /// it.</summary>
+    /// <summary>Returns the lineage (all GTIDs that it has or can ever assign) of the primary named in the record, or
+    /// null if that primary has not published it.</summary>
     public GtidSet? Of(SyncRecord record) => Published(record.Primary, LineageName, record);
 
-    /// <summary>Publishes the GTID set that the latest data report counted. Call this before publishing that
-    /// report.</summary>
+    /// <summary>Publishes the set of transactions that this server has. Call this before publishing the server's
+    /// <see cref="DataReport"/>, which contains only their count.</summary>
     /// <returns>An error message, or empty on success.</returns>
     public Task<string> PublishHeld(CancellationToken cancel) => server.Facts.Record is { } record
         && (server.Process.IsAlive() ? server.LastStatus?.Sets?.All : GtidSet.Parse(server.DataDirectory.Marker?.Gtid ?? "")) is { IsEmpty: false } held

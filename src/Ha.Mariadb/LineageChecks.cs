@@ -24,22 +24,22 @@ public static class LineageChecks
     /// change the result.</summary>
     public static GtidSet Of(GtidStatus primary) => primary.Logged.With(GtidSet.AllOf(primary.Server));
 
-    /// <summary>Returns the server's transactions that are outside the primary's lineage. The server may start
-    /// replicating only if there are none.</summary>
+    /// <summary>Returns the server's transactions that the primary neither has nor can ever assign (see
+    /// <see cref="Of"/>). The server may start replicating only if there are none.</summary>
     public static GtidSet Foreign(GtidStatus own, GtidSet lineage) => own.All.Without(lineage);
 
-    /// <summary>Returns the errant transactions, which were written directly on the replica. Received transactions
-    /// never count as errant, because a primary can write under another UUID (<c>gtid_next</c>) shortly before its
-    /// published lineage includes it.</summary>
+    /// <summary>Returns the errant transactions, which were written directly on the replica. Transactions received from
+    /// the primary never count as errant. A primary can write under another UUID (<c>gtid_next</c>), and its published
+    /// <paramref name="lineage"/> includes such a write only a little later.</summary>
     public static GtidSet Errant(GtidStatus own, GtidSet lineage) => own.Logged.Without(lineage).Without(own.Received);
 
-    /// <summary>Decides whether a MySQL server may be promoted. In addition to having the highest position, it must
-    /// have every transaction of the synchronous replicas (voters) of its era that answered the promotion
-    /// poll.</summary>
+    /// <summary>Decides whether a MySQL server may be promoted. The candidate must pass <see cref="PromotionChecks"/>.
+    /// It must also have every transaction of each synchronous standby that reported a position in the same era
+    /// (promotion number).</summary>
     /// <param name="view">The candidate's view of the cluster.</param>
     /// <param name="own">The candidate's transactions.</param>
-    /// <param name="heldBy">Returns the transactions that a node had when it answered, or null if it did not publish
-    /// them.</param>
+    /// <param name="heldBy">Returns the transactions that a node had when it reported its position, or null if it did
+    /// not publish them.</param>
     public static PromotionAnswer May(PromotionView view, GtidSet own, Func<string, GtidSet?> heldBy)
     {
         var answer = PromotionChecks.May(view);

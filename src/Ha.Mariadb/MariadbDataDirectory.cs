@@ -37,8 +37,9 @@ internal sealed class MariadbDataDirectory(MariadbSettings settings, ServerAccou
     /// <see cref="MysqlCopy"/>.</summary>
     public string SeedDirectory => Of(Seed);
 
-    /// <summary>The lineage (see <see cref="LineageChecks"/>) of the primary that this data last replicated from, or
-    /// its own if it was the primary. Null if none is stored.</summary>
+    /// <summary>The stored GTID set that contains all transactions allowed in this data (the lineage; see
+    /// <see cref="LineageChecks"/>). It comes from the primary that the server last replicated from, or from the server
+    /// itself if it was the primary. Null if none is stored.</summary>
     public GtidSet? Lineage => _lineage ??= account.Impersonate(
         () => File.Exists(Of(LineageFile)) ? GtidSet.Parse(File.ReadAllText(Of(LineageFile))) ?? GtidSet.Empty : null);
 
@@ -66,8 +67,9 @@ internal sealed class MariadbDataDirectory(MariadbSettings settings, ServerAccou
         }
     }
 
-    /// <summary>An identifier for data that has no marker file yet, so that two unrelated databases are not mistaken
-    /// for the same one.</summary>
+    /// <summary>A database identifier derived from the node name and the data's creation time. It is used until the
+    /// data has a <see cref="MariadbMarker"/> file, so that two unrelated databases are not mistaken for the same
+    /// one.</summary>
     public ulong OwnIdentity
     {
         get
@@ -115,9 +117,9 @@ internal sealed class MariadbDataDirectory(MariadbSettings settings, ServerAccou
         }
     });
 
-    /// <summary>Replaces the data with the finished copy. This can be repeated after an interruption: until it
+    /// <summary>Replaces the data with the finished copy. An interrupted call can be repeated: until the replacement
     /// completes, the directory counts as empty and the copy stays intact.</summary>
-    /// <param name="mark">The marker for the copy, or null to resume an interrupted replacement.</param>
+    /// <param name="mark">The contents of the copy's marker file, or null to resume an interrupted replacement.</param>
     public bool PutInPlace(MariadbMarker? mark)
     {
         (_mark, _lineage) = (default, null);

@@ -46,7 +46,7 @@ internal sealed class MariadbDemotion(MariadbServer server)
         }
         catch (OperationCanceledException)
         {
-            // Timed out. The promotion candidate will poll this node for its position instead.
+            // Publishing timed out. The node to be promoted will ask this node for its position instead.
         }
 
         return true;

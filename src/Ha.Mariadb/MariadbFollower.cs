@@ -36,7 +36,7 @@ internal sealed class MariadbFollower(MariadbServer server)
     private WalPosition _covered;
     private WalPosition _wanted;
 
-    /// <summary>Resets the join state, after a start or a demotion.</summary>
+    /// <summary>Resets the timers and the detected divergence. Called after a start or a demotion.</summary>
     public void Reset() => (_begunAt, _healthyAt, _failedAt, _isDiverged, _wasStarted, _followed) =
         (server.Time.GetTimestamp(), server.Time.GetTimestamp(), 0, false, false, "");
 
@@ -48,7 +48,8 @@ internal sealed class MariadbFollower(MariadbServer server)
     public bool NeedsRepoint => server.Facts.Record is { } record && record.Primary != server.Facts.Cluster.Self
         && !server.MustStayDetached && _followed.Length > 0 && _followed != NameOf(record);
 
-    /// <summary>Returns the next step for joining the cluster, without performing it.</summary>
+    /// <summary>Returns the next step toward running as a replica (start, wait, copy or refuse), without performing
+    /// it.</summary>
     public MariadbJoinStep Plan()
     {
         var (record, mark) = (server.Facts.Record, server.DataDirectory.Marker);
@@ -123,10 +124,11 @@ internal sealed class MariadbFollower(MariadbServer server)
         return await Maintain(record, mark!, status, cancel);
     }
 
-    /// <summary>Checks whether the server exited at startup because it could not truncate its binlog. MariaDB fails
-    /// this way when a non-transactional statement follows the unacknowledged transactions that it must
-    /// remove.</summary>
-    /// <returns>True if that is the cause, in which case the data is marked to be replaced by a fresh copy.</returns>
+    /// <summary>Checks whether the server exited at startup because it could not truncate its binlog. Crash recovery
+    /// must remove unacknowledged transactions from the binlog, and MariaDB cannot do so if a non-transactional
+    /// statement follows them.</summary>
+    /// <returns>True if that is the cause. The data then counts as diverged and must be replaced by a fresh
+    /// copy.</returns>
     public bool DetectTruncateFailure()
     {
         if (Plan() != MariadbJoinStep.StartToFollow
@@ -367,8 +369,8 @@ internal sealed class MariadbFollower(MariadbServer server)
 
         if (_covered >= _wanted && (mark.Run != server.RunId || mark.Era != record.Reached.Timeline))
         {
-            // The replica has reached the sync point that it requested, so it again has every row that it acknowledged
-            // before its server exited.
+            // The replica has reached the binlog position (sync point) that it asked the primary to publish. It
+            // therefore again has every row that it acknowledged before its server exited.
             server.DataDirectory.Write(mark with { Run = server.RunId, Era = record.Reached.Timeline });
         }
 
@@ -466,8 +468,8 @@ internal sealed class MariadbFollower(MariadbServer server)
         server.Facts.Publish(
             ReplicaAttribute.Name, new ReplicaAttribute(_silentUnder, _isFollowing, _covered, _wanted).Text, cancel);
 
-    // Returns a sync point that the primary will create only after this request. The next number is skipped because the
-    // primary may be creating that point already.
+    // Returns the ID of a sync point (a numbered binlog position) that the primary will publish only after this replica
+    // has asked for it. One number is skipped, because the primary may already be creating the next point.
     private WalPosition NextPoint(SyncRecord record) =>
         new(record.Reached.Timeline, (PointOf(server.Facts, record)?.Name.Lsn ?? 0) + 2);
 

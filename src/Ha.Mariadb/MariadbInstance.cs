@@ -4,13 +4,14 @@ using static Ha.InformationBase.Model.OcfExit;
 
 namespace Ha.Mariadb;
 
-/// <summary>One <c>ha:mariadb</c> resource on this host. Executes the scheduler's actions and, between them, keeps the
-/// server in the requested role, answers other nodes' promotion polls, and monitors the server's process and
-/// connection.</summary>
+/// <summary>One <c>ha:mariadb</c> resource on this host. It executes the scheduler's actions. Between actions, it keeps
+/// the server in the requested role, monitors the server, and reports its replication position to nodes that are about
+/// to be promoted.</summary>
 internal sealed class MariadbInstance : IDatabaseInstance
 {
-    // Subtracted from the promotion score of a freshly installed server before the first promotion. It must be below
-    // the base score and above the number of nodes.
+    // Subtracted from the promotion score of a server without user databases, before the first promotion. It must be
+    // less than the starting score of 100, and more than the number of nodes, since each node that is ahead costs one
+    // point.
     private const int FreshHandicap = 50;
 
     private const string ForeignServerError =
@@ -125,8 +126,8 @@ internal sealed class MariadbInstance : IDatabaseInstance
         using var locked = await _serverLock.Interrupt();
         _wanted = ServerRole.Standby;
 
-        // If the server's exit was already published as the Unfit score, keep that score until the server replicates
-        // again. Changing it would cost another cluster commit while clients wait for the failover.
+        // Keep the Unfit score, which a monitor published when the server exited, until the server replicates again.
+        // Changing the score would cost another commit to the replicated log while clients wait for the failover.
         var score = _server.Facts.ScoreOf(_server.Facts.Cluster.Self) == PromotionScoreRules.Unfit
             ? PromotionScoreRules.Unfit : (int?)null;
         var publishing = _demotion.PublishDemotion(score);
@@ -192,8 +193,8 @@ internal sealed class MariadbInstance : IDatabaseInstance
 
         if (_wanted == ServerRole.Primary)
         {
-            // Lower the promotion score before the scheduler runs, so that a replica is promoted. If no replica can be,
-            // this node remains the one to restart as primary.
+            // Lower the promotion score before the scheduler runs, so that a replica is promoted. If no replica can
+            // take over, the score is only removed, and this node is later restarted as the primary.
             _server.Log("the server's process is gone");
             using var locked = await _serverLock.Interrupt();
             await _demotion.PublishDemotion(_server.Facts.HasSuccessors ? PromotionScoreRules.Unfit : null)

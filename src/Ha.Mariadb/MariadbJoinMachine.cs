@@ -23,11 +23,13 @@ public enum DataKind
 /// <param name="Self">This node's name.</param>
 /// <param name="Record">The committed sync record; null before the first promotion.</param>
 /// <param name="Data">The kind of data in the data directory.</param>
-/// <param name="Identity">The database identifier from the marker file; 0 if there is no marker.</param>
+/// <param name="Identity">The database identifier from the <see cref="MariadbMarker"/> file; 0 if there is no such
+/// file.</param>
 /// <param name="IsPrimaryUp">True if a primary accepts connections.</param>
 /// <param name="IsDiverged">True if the data has rows that the primary never had, or the primary has purged the binlog
 /// that this node needs.</param>
-/// <param name="HasSuccessors">True if promotable replicas exist and have not yet had time to be promoted.</param>
+/// <param name="HasSuccessors">True if this node was the primary and is still giving its replicas time to take
+/// over.</param>
 public sealed record MariadbJoinView(
     string Self, SyncRecord? Record, DataKind Data, ulong Identity, bool IsPrimaryUp, bool IsDiverged,
     bool HasSuccessors);

@@ -2,15 +2,16 @@ using System.Globalization;
 
 namespace Ha.Mariadb;
 
-/// <summary>The marker file that the agent keeps in the data directory, with replication state that the server's own
-/// files do not record.</summary>
+/// <summary>A file that the agent keeps in the data directory, with replication state that the server's own files do
+/// not record.</summary>
 /// <param name="Identity">The database's identifier. It is created at the first promotion and is the same on all
 /// nodes.</param>
-/// <param name="Era">The number of the latest promotion whose history this data belongs to. Of two servers, the one
-/// with the higher era is ahead; within an era, the one with the higher transaction number.</param>
-/// <param name="Run">The server run during which the data is known to contain every acknowledged row. This matters
-/// because a replica loses received but unapplied transactions when it exits. May also be <see cref="Clean"/>,
-/// <see cref="Copy"/>, or empty if rows may be missing.</param>
+/// <param name="Era">The promotion number of the latest primary that this data came from, like a PostgreSQL timeline.
+/// Positions are compared first by era and then by transaction number.</param>
+/// <param name="Run">The ID of the server run (<see cref="MariadbServer.RunId"/>) that last held every acknowledged
+/// row. The data counts as complete only while that run lasts, because a replica that exits loses the transactions that
+/// it received but did not apply. The special values are <see cref="Clean"/>, <see cref="Copy"/>, and empty if rows may
+/// be missing.</param>
 /// <param name="Gtid">The binlog position at a clean shutdown, or the position of a fresh copy; otherwise
 /// empty.</param>
 public sealed record MariadbMarker(ulong Identity, int Era, string Run, string Gtid)

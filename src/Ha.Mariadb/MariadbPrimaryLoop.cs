@@ -4,18 +4,18 @@ using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 
-/// <summary>The periodic work on a primary: maintains the set of replicas that may acknowledge commits (the voters),
-/// serves data copies, and produces warnings for the administrator.</summary>
+/// <summary>The periodic work on a primary: maintains the set of replicas that may acknowledge commits (the synchronous
+/// standbys), serves data copies, and produces warnings for the administrator.</summary>
 internal sealed class MariadbPrimaryLoop(MariadbServer server)
 {
     // Background work pauses for this long after a promotion, so that reconnecting clients are served first.
     private static readonly TimeSpan s_clientGracePeriod = TimeSpan.FromMilliseconds(300);
 
-    // The set of synchronous replicas (voters) is left unchanged for this long after a promotion, because the old
-    // primary often returns quickly.
+    // The set of synchronous standbys is left unchanged for this long after a promotion, because the old primary often
+    // returns quickly.
     private static readonly TimeSpan s_voterChangeDelay = TimeSpan.FromSeconds(1);
 
-    // A commit that has waited this long for a semi-sync acknowledgment will not get one without a dummy write.
+    // How often to check for commits that are stuck waiting for a semi-sync acknowledgment; see TriggerAck.
     private static readonly TimeSpan s_pushInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_pushTimeout = TimeSpan.FromSeconds(5);
 
@@ -102,8 +102,8 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         }
     }
 
-    // Publishes a new sync point: a numbered binlog position that replicas report reaching. The position is read only
-    // after the need for the point arose, so it covers everything that any replica had received before then.
+    // Publishes a new sync point: a numbered binlog position that replicas report when they reach it. The position is
+    // queried afresh, so that it includes everything that any replica had received when the point was requested.
     private async Task<ulong?> PublishPoint(SyncRecord record, long point, CancellationToken cancel)
     {
         if (await server.QueryStatus(cancel) is not { } now)
@@ -122,9 +122,9 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         return now.Number;
     }
 
-    // When two commit groups are waiting for an acknowledgment, nothing more reaches the binlog, so a dummy write
-    // cannot help. Once a synchronous replica has reported through the cluster that it has the whole binlog, that
-    // report replaces the missing acknowledgment and the waiting commit is released.
+    // Releases a commit that is stuck waiting for a semi-sync acknowledgment. A dummy write cannot help once two commit
+    // groups are waiting, because nothing more reaches the binlog. Instead, the commit is released when a synchronous
+    // standby reports in its node attribute that it has the whole binlog.
     private async Task ReleaseStuckCommit(VoterView view, CancellationToken cancel)
     {
         var voters = view.Others
@@ -149,9 +149,9 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         }
     }
 
-    // A replica acknowledges each transaction that it receives, which also covers all earlier ones, but it never
-    // acknowledges what it received before semi-sync was enabled. On an idle primary such a commit would wait forever,
-    // so a dummy write is issued to trigger an acknowledgment.
+    // Issues a dummy write if a commit is waiting for a semi-sync acknowledgment. A replica never acknowledges what it
+    // received before semi-sync was enabled, so on an idle primary such a commit would wait forever. The acknowledgment
+    // of the dummy write also covers all earlier transactions.
     private async Task TriggerAck(CancellationToken cancel)
     {
         if (!_pushing.IsCompleted || server.Time.GetElapsedTime(_pushedAt) < s_pushInterval)
@@ -191,7 +191,8 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
             .ToList();
         long NumberOf(WalPosition? point) => point is { } one && one.Timeline == era ? (long)one.Lsn : 0;
 
-        // After a daemon restart, continue numbering from the highest sync point that the replicas have reported.
+        // After a daemon restart, continue numbering the sync points (published binlog positions) from the highest one
+        // that a replica has reached.
         _point = Math.Max(_point, words.Select(one => NumberOf(one.Word?.Covered)).DefaultIfEmpty().Max());
         foreach (var (node, word) in words)
         {

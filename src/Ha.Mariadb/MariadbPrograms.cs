@@ -62,11 +62,12 @@ internal sealed class MariadbPrograms(
         return _refusal;
     }
 
-    /// <summary>Starts the server read-only, with replication stopped, and detached so that it survives a restart of
-    /// the daemon.</summary>
-    /// <param name="isWhole">True to keep unacknowledged transactions in the binlog during crash recovery. That is
-    /// right for a server that may continue as primary, and wrong for one that will be a replica.</param>
-    /// <param name="era">The number of the promotion whose primary the server will replicate from.</param>
+    /// <summary>Starts the server read-only and with replication stopped. The process is detached, so that it survives
+    /// a restart of the daemon.</summary>
+    /// <param name="isWhole">True to keep unacknowledged transactions in the binlog during crash recovery. Pass true
+    /// for a server that may continue as primary, and false for one that will be a replica.</param>
+    /// <param name="era">The current primary's promotion number, from which the replica's <c>server_id</c> is
+    /// derived.</param>
     /// <param name="cancel">Takes effect only before the server is launched.</param>
     /// <returns>An error message, or empty on success.</returns>
     public async Task<string> Start(bool isWhole, int era, CancellationToken cancel)

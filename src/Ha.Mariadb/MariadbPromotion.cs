@@ -3,8 +3,8 @@ using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 
-/// <summary>Promotes a MariaDB or MySQL replica: polls the other nodes, fetches and applies missing transactions,
-/// commits the new sync record, and only then enables writes.</summary>
+/// <summary>Promotes a MariaDB or MySQL replica. It collects the other nodes' positions, fetches and applies missing
+/// transactions, commits the new <see cref="SyncRecord"/>, and only then enables writes.</summary>
 internal sealed class MariadbPromotion : ICandidate
 {
     private static readonly TimeSpan s_fetchTimeout = TimeSpan.FromSeconds(10);
@@ -54,8 +54,8 @@ internal sealed class MariadbPromotion : ICandidate
     /// <inheritdoc cref="PromotionPoll.Prepare"/>
     public Task Prepare(CancellationToken cancel) => _poll.Prepare(cancel);
 
-    /// <summary>Withdraws this node's promotion poll. This is deferred until after the promotion so that it does not
-    /// delay clients.</summary>
+    /// <summary>Withdraws this node's request for the other nodes' positions (<see cref="PromotionPoll"/>). This is
+    /// deferred until after the promotion so that it does not delay clients.</summary>
     public Task<string> WithdrawPoll(CancellationToken cancel) => _server.Facts.SetPoll(null, cancel);
 
     /// <summary>Promotes the server.</summary>

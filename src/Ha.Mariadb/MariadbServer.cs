@@ -53,12 +53,12 @@ internal sealed class MariadbServer : IDisposable
 
     public LineageAttributes Lineage { get; }
 
-    /// <summary>The promise to stay disconnected from the old primary, given when this replica detaches for a
-    /// promotion.</summary>
+    /// <summary>Tracks how long this replica must stay disconnected from the old primary after it has reported its
+    /// position for a promotion.</summary>
     public StandbyPromise Promise { get; }
 
-    /// <summary>True while the server must stay disconnected from the old primary because of a promotion
-    /// poll.</summary>
+    /// <summary>True while the server must stay disconnected from the old primary, because it has reported its position
+    /// for a promotion (see <see cref="StandbyPromise"/>).</summary>
     public bool MustStayDetached => Promise.Holds(Era);
 
     /// <summary>The most recently queried status, or null if the server has not responded since it was last
@@ -221,9 +221,9 @@ internal sealed class MariadbServer : IDisposable
             && (await StopReceiving(cancel)).Length == 0;
     }
 
-    /// <summary>Stops the I/O thread and waits for it to exit. MariaDB's I/O thread first opens a new connection to the
-    /// primary to end its session there, and would wait a second for an unreachable host, so that connection is
-    /// aborted.</summary>
+    /// <summary>Stops the I/O thread and waits for it to exit. Before it exits, MariaDB's I/O thread connects to the
+    /// primary again to end its session there. That connection is aborted, because it would wait a second for an
+    /// unreachable host.</summary>
     /// <returns>An error message if the thread may still be running, otherwise empty.</returns>
     public async Task<string> StopReceiving(CancellationToken cancel)
     {

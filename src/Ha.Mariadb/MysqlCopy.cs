@@ -7,8 +7,8 @@ using static Ha.Mariadb.MariadbSession;
 namespace Ha.Mariadb;
 
 /// <summary>Copies a MySQL primary's data with the clone plugin. Only a running server can receive a clone, so a
-/// temporary empty server (the seed) is started next to the data, without a network port. The existing data is
-/// untouched until the copy is complete.</summary>
+/// temporary empty server (called the seed server) is started in a subdirectory, without a network port. The existing
+/// data is untouched until the copy is complete.</summary>
 internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
 {
     private const string Threads = "select id from information_schema.processlist where";
@@ -107,9 +107,9 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
         }
     }
 
-    /// <summary>Removes the seed and any partial copy, whose files InnoDB would mistake for its own. For a fresh copy
-    /// it also deletes the old binlog, which may be outside the data directory and would add the previous data's
-    /// transactions to the copy.</summary>
+    /// <summary>Removes the temporary server that received a clone, and any partial copy, because InnoDB would mistake
+    /// their files for its own. After a fresh copy it also deletes the old binlog. That binlog may be outside the data
+    /// directory, and would add the old data's transactions to the copy.</summary>
     public async Task CleanUp(CancellationToken cancel)
     {
         await RemoveSeed();
@@ -170,9 +170,9 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
         }
     }
 
-    // Killing a connection does not end its commit's wait for a replica; only disabling semi-sync does. No client sees
-    // such a commit succeed: new writes are blocked while super_read_only waits for its lock, and clients with earlier
-    // writes have been disconnected.
+    // Ends the commits that are waiting for a replica, by briefly disabling semi-sync; killing their connections would
+    // not end the wait. No client sees such a commit succeed. The clients are disconnected first, and the pending
+    // super_read_only statement blocks new writes.
     private async Task ReleaseWaitingCommits(CancellationToken cancel)
     {
         using var side = await Open(server.Settings, server.Account);
@@ -241,7 +241,8 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
         return $"{record.Primary} ceased to be primary while it was copied";
     }
 
-    // Also kills a seed server that a previous daemon process started.
+    // Kills the temporary server that receives a clone and deletes its data, even if a previous daemon process started
+    // it.
     private async Task RemoveSeed()
     {
         using var process = new ServerProcess(

@@ -33,8 +33,9 @@ internal sealed class MysqlDialect : ServerDialect
 
     public override bool SealsAll => true;
 
-    // The query order matters. A transaction is first received, then owned, then executed, so with this order none is
-    // missed and none appears errant.
+    // The order of the queries matters. A transaction moves from the retrieved set to gtid_owned and then to
+    // gtid_executed. With this order, a transaction that moves between two queries is neither missed nor mistaken for
+    // an errant one.
     public override string StatusSql =>
         "select @@global.gtid_owned owned; select @@global.read_only closed, @@global.super_read_only sealed, "
         + $"@@global.gtid_executed executed, @@global.{SemiSyncReplica} acknowledging, @@global.{SemiSyncPrimary} waiting, "
@@ -83,8 +84,8 @@ internal sealed class MysqlDialect : ServerDialect
         + $"create user if not exists {Quoted(settings.User)}@localhost identified with auth_socket;\n"
         + $"grant all on *.* to {Quoted(settings.User)}@localhost with grant option;\n{Seal};\n";
 
-    // isWhole is unused because MySQL always keeps its whole binlog after a crash. LineageChecks detects the resulting
-    // divergence.
+    // MySQL always keeps its whole binlog after a crash, so the second parameter is unused. LineageChecks detects the
+    // resulting divergence.
     public override IEnumerable<string> Options(
         MariadbSettings settings, bool isWhole, IReadOnlyList<string> configured) =>
     [

@@ -3,25 +3,27 @@ using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 
-/// <summary>The state that a MariaDB replica publishes to its primary in a node attribute.</summary>
-/// <param name="SilentUnder">If set, the replica acknowledges no commits, and will not until a sync record with a
-/// higher serial than this lists it as a voter. Null while it may acknowledge.</param>
-/// <param name="IsFollowing">True if it is replicating from the primary.</param>
-/// <param name="Covered">The latest sync point (a numbered binlog position published by the primary) that it has
-/// reached, as era and point number.</param>
-/// <param name="Wanted">The sync point that it must reach before it is known to have every row that it acknowledged.
-/// The primary creates this point after the replica requests it.</param>
+/// <summary>The state that a MariaDB replica publishes to its primary in a node attribute. A sync point is a numbered
+/// binlog position that the primary publishes; it is identified by the promotion number and the point's
+/// number.</summary>
+/// <param name="SilentUnder">The serial of the <see cref="SyncRecord"/> under which the replica stopped acknowledging
+/// commits; null while it may acknowledge. The replica resumes only when a later record lists it as a synchronous
+/// standby.</param>
+/// <param name="IsFollowing">True if the replica is replicating from the primary.</param>
+/// <param name="Covered">The latest sync point that the replica has reached.</param>
+/// <param name="Wanted">The sync point that the replica must reach to be sure of having every row that it acknowledged.
+/// The primary creates this point when it sees the request.</param>
 public sealed record ReplicaAttribute(long? SilentUnder, bool IsFollowing, WalPosition Covered, WalPosition Wanted)
 {
     /// <summary>The name of the replica's attribute.</summary>
     public const string Name = "replica";
 
-    /// <summary>The name of the attribute in which the primary publishes its latest sync point and the transaction
-    /// number at that point.</summary>
+    /// <summary>The name of the attribute in which the primary publishes its latest sync point: the point's ID and its
+    /// transaction number in the binlog.</summary>
     public const string PointName = "point";
 
-    /// <summary>An unreachable <see cref="Wanted"/> value, used by a server that may have lost rows until it has chosen
-    /// a sync point to request.</summary>
+    /// <summary>A <see cref="Wanted"/> value that no replica can reach. A server that may have lost rows publishes it
+    /// until it has asked the primary for a real sync point.</summary>
     public static readonly WalPosition Unreachable = new(int.MaxValue, 0);
 
     /// <summary>True if the replica has every row that it ever acknowledged.</summary>

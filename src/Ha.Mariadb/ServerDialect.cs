@@ -43,9 +43,9 @@ internal abstract class ServerDialect
     /// transaction. Null if the server does not have this problem.</summary>
     public abstract string? IdleWorkersSql { get; }
 
-    /// <summary>A query that returns a statement to release one specific commit that has waited a long time for its
-    /// acknowledgment, without affecting later commits. Null if this is unnecessary because a connecting replica
-    /// acknowledges what it already has.</summary>
+    /// <summary>A query that finds commits that have waited a long time for a semi-sync acknowledgment. Each result row
+    /// is a statement that releases one of them, without affecting later commits. Null for a server whose replicas
+    /// acknowledge on connecting what they already have.</summary>
     public abstract string? StuckCommitSql { get; }
 
     /// <summary>The SQL function that waits until a GTID position is applied, and returns 0 on success.</summary>

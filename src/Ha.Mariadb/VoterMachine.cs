@@ -4,12 +4,13 @@ using Ha.Resources.Database;
 namespace Ha.Mariadb;
 
 /// <summary>The primary's view of another node. A sync point is a numbered binlog position that the primary publishes
-/// and replicas report reaching.</summary>
+/// and that replicas report when they reach it.</summary>
 /// <param name="IsFollowing">True if the node replicates from this primary.</param>
-/// <param name="SilentSince">The latest sync point at the time the node was found to have stopped acknowledging,
-/// because it is down or reported so. Null while it may acknowledge.</param>
-/// <param name="Covered">The latest sync point that the node has reached; 0 for none.</param>
-/// <param name="Wanted">The sync point that the node must reach before it can be a voter.</param>
+/// <param name="SilentSince">The number of the sync point that was current when the primary found that the node no
+/// longer acknowledges commits, because it is down or reported this. Null while it may acknowledge.</param>
+/// <param name="Covered">The number of the latest sync point that the node has reached; 0 for none.</param>
+/// <param name="Wanted">The number of the sync point that the node must reach before it can be a synchronous
+/// standby.</param>
 public sealed record MariadbReplicaView(string Node, bool IsFollowing, long? SilentSince, long Covered, long Wanted);
 
 /// <summary>The input of <see cref="VoterMachine"/>: the primary's view of its replicas.</summary>
@@ -29,18 +30,20 @@ public abstract record VoterStep
     /// <summary>Do nothing. <paramref name="Note"/> is a warning for the administrator, or empty.</summary>
     public sealed record Idle(string Note) : VoterStep;
 
-    /// <summary>Publish the current end of the binlog as a new sync point with this number.</summary>
+    /// <summary>Publish the current end of the binlog as a new sync point with this number. Replicas report when they
+    /// have reached it.</summary>
     public sealed record NewPoint(long Number) : VoterStep;
 
-    /// <summary>Commit this sync record to the cluster log.</summary>
+    /// <summary>Commit this sync record to the replicated log.</summary>
     public sealed record Commit(SyncRecord Record) : VoterStep;
 }
 
-/// <summary>Pure logic that maintains the voters: the replicas that may acknowledge commits.</summary>
+/// <summary>Pure logic that maintains the synchronous standbys: the replicas that may acknowledge commits.</summary>
 /// <remarks>Semi-synchronous replication accepts an acknowledgment from any one replica. A replica therefore
-/// acknowledges only while the committed sync record lists it as a voter. A voter is removed only when it has
-/// definitely stopped acknowledging and the remaining voters have everything that it alone may have acknowledged. So
-/// whenever the primary fails, every acknowledged transaction is on at least one of the record's voters.</remarks>
+/// acknowledges only while the committed <see cref="SyncRecord"/> lists it. A standby is removed from the record only
+/// when it has definitely stopped acknowledging, and the remaining standbys have everything that it may have
+/// acknowledged. So whenever the primary fails, every acknowledged transaction is on at least one listed
+/// standby.</remarks>
 public static class VoterMachine
 {
     /// <summary>Returns the primary's next step.</summary>
@@ -72,9 +75,9 @@ public static class VoterMachine
             return new VoterStep.Idle(NoteOf(view));
         }
 
-        // Before a voter is removed, the remaining voters must reach a later sync point. That covers whatever only the
-        // removed voter had: a replica received it before it stopped acknowledging, and this node had it before its
-        // promotion.
+        // Before a standby is removed, the remaining standbys must reach a binlog position (sync point) published after
+        // it stopped acknowledging. They then have every transaction that only the removed standby had. This also holds
+        // if the removed standby is this node, which is still listed from before its promotion.
         var since = silent.Select(one => one.SilentSince!.Value).DefaultIfEmpty().Max();
         return since >= view.Point ? new VoterStep.NewPoint(view.Point + 1)
             : rest.TrueForAll(node =>
@@ -83,8 +86,8 @@ public static class VoterMachine
                 : new VoterStep.Idle(NoteOf(view));
     }
 
-    /// <summary>Returns the sync record for a promotion. The voters are unchanged, because they still hold the
-    /// previously acknowledged transactions, and the new primary has all of those.</summary>
+    /// <summary>Returns the <see cref="SyncRecord"/> for a promotion. The synchronous standbys are unchanged, because
+    /// they still hold the previously acknowledged transactions, and the new primary has all of those.</summary>
     /// <param name="self">The node being promoted.</param>
     /// <param name="record">The previous record; null for the first promotion.</param>
     /// <param name="identity">The database identifier.</param>
@@ -98,8 +101,8 @@ public static class VoterMachine
     /// <param name="self">The replica's node name.</param>
     /// <param name="isComplete">True if the replica has every row that it ever acknowledged.</param>
     /// <param name="silentUnder">The serial of the record under which the replica reported that it does not
-    /// acknowledge; null if there is no such report. It must not resume under that record, because the primary may be
-    /// about to remove it from the voters.</param>
+    /// acknowledge; null if there is no such report. The replica must not resume under that record, because the primary
+    /// may be about to remove it from the synchronous standbys.</param>
     public static bool MayAcknowledge(SyncRecord record, string self, bool isComplete, long? silentUnder) =>
         isComplete && record.Voters.Contains(self) && (silentUnder is not { } serial || record.Serial > serial);
 

@@ -167,7 +167,8 @@ public static class Cause
     /// <summary>The promotion score on the node is negative.</summary>
     public const string PromotionScoreNegative = "promotion-score-negative";
 
-    /// <summary>A contribution to the promotion score.</summary>
+    /// <summary>The score is a contribution to an instance's promotion score, or the instance is promoted because of
+    /// that score.</summary>
     public const string PromotionScore = "promotion-score";
 
     /// <summary>The resource's target-role is Unpromoted.</summary>
@@ -204,7 +205,7 @@ public static class Cause
     /// <summary>An operation with on-fail=ban (Pacemaker: migrate) failed.</summary>
     public const string OnFailBan = "on-fail-ban";
 
-    /// <summary>An operation is in progress.</summary>
+    /// <summary>An operation of the resource is already in progress.</summary>
     public const string Running = "running-now";
 
     /// <summary>This version does not support the feature.</summary>

@@ -13,9 +13,9 @@ public static class FencingFacts
     /// <summary>Seconds that a daemon that has just joined is given to report its state.</summary>
     private const long ReportSeconds = 5;
 
-    /// <summary>Returns how long to wait for the state report of a fencing target whose daemon joined after the fencing
-    /// was requested. A report from a new incarnation makes the node's state known again, so the request is no longer
-    /// needed.</summary>
+    /// <summary>Returns how much longer to delay fencing a node whose daemon rejoined after the fencing was requested.
+    /// The daemon gets a few seconds to report its state. If a new incarnation reports, the node's state is known again
+    /// and the fencing is no longer needed.</summary>
     /// <returns>Null if there is nothing to wait for.</returns>
     public static TimeSpan? ReportDueIn(Cib cib, FencingRecord record, long now) =>
         cib.Status.Find(record.Target) is { IsMember: true, IsProcessUp: false } state

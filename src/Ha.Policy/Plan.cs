@@ -95,18 +95,19 @@ public sealed record ResourcePlan
     /// <summary>The outermost group, clone or bundle that contains the resource; empty if there is none.</summary>
     public string Collective { get; init; } = "";
 
-    /// <summary>The current role: Stopped, Started, Unpromoted or Promoted. Empty if not reported, as in the combined
-    /// entry of a clone.</summary>
+    /// <summary>The current role: Stopped, Started, Unpromoted or Promoted. Empty if reasons were not requested, and in
+    /// an entry that combines a clone's instances.</summary>
     public string Role { get; init; } = "";
 
-    /// <summary>The planned role; empty if not reported.</summary>
+    /// <summary>The role that the resource will have after the plan. Empty in the same cases as
+    /// <see cref="Role"/>.</summary>
     public string NextRole { get; init; } = "";
 
-    /// <summary>The operation that is running or has a committed intent, such as "start on n2"; empty if there is
-    /// none.</summary>
+    /// <summary>The operation in progress and its node, such as "start on n2"; empty if there is none. An operation is
+    /// in progress as soon as its intent is committed.</summary>
     public string InFlight { get; init; } = "";
 
-    /// <summary>Final scores, by node.</summary>
+    /// <summary>The resource's final placement score on each node, by node name.</summary>
     public ValueMap<Score> Scores { get; init; }
 
     /// <summary>All score contributions and causes, the most significant first.</summary>

@@ -32,8 +32,9 @@ public static class PolicyEngine
         };
     }
 
-    /// <summary>Returns true if both CIBs give the same plan at the same time, because they differ in nothing that the
-    /// scheduler reads. Such changes are common, since agents store their own data in the cluster properties.</summary>
+    /// <summary>Returns true if the two CIBs differ in nothing that the scheduler reads, so that they give the same
+    /// plan at any given time. Such differences are common, because agents store their own data in the cluster
+    /// properties.</summary>
     public static bool IsAlike(Cib one, Cib other) =>
         ReferenceEquals(one, other)
         || (one.Status with { Sequence = other.Status.Sequence } == other.Status

@@ -6,15 +6,15 @@ using Ha.Policy.Scheduling.Placement;
 
 namespace Ha.Policy;
 
-/// <summary>Ranks nodes as candidates for promotion. Every node computes the same ranking, because it depends only on
-/// the committed CIB.</summary>
+/// <summary>Sorts the nodes by how suitable they are for promoting a resource, highest promotion score first. Every
+/// node computes the same order from the committed CIB.</summary>
 public static class PromotionOrder
 {
-    /// <summary>Returns the promotion ranking for each of the given resources.</summary>
+    /// <summary>Returns the promotion candidates for each of the given resources.</summary>
     /// <param name="cib">The committed CIB.</param>
     /// <param name="now">Unix time in seconds.</param>
     /// <param name="resources">IDs of primitives in promotable clones.</param>
-    /// <returns>For each resource, the nodes where it may be promoted, best first.</returns>
+    /// <returns>For each resource ID, the names of the nodes where it may be promoted, best first.</returns>
     public static ValueMap<ValueList<string>> Of(Cib cib, long now, IReadOnlyCollection<string> resources)
     {
         var run = Scheduler.Run(LiveInput.Of(cib, now), now, withReasons: false, isLive: true);

@@ -62,7 +62,8 @@ public sealed record GraphAction
     /// <summary>The meta attributes passed to the agent, without their <c>CRM_meta_</c> prefix.</summary>
     public ValueMap<string> Meta { get; init; }
 
-    /// <summary>The digest of the parameters.</summary>
+    /// <summary>The MD5 digest of the parameters. It is recorded with the result, so that later plans can detect
+    /// changed parameters.</summary>
     public string Digest { get; init; } = "";
 
     /// <summary>The dispatch priority. Higher values go first if not all ready actions can run at once.</summary>
@@ -114,8 +115,8 @@ public sealed record TransitionGraph
     /// <summary>The Unix time in seconds at which to replan even if nothing changes; null for never.</summary>
     public long? RecheckAt { get; init; }
 
-    /// <summary>True if nothing is left to do: the graph has at most pseudo-actions, and notifications for actions that
-    /// cannot run.</summary>
+    /// <summary>True if nothing is left to do. The graph may still contain pseudo-actions, and clone notifications
+    /// about actions that cannot run.</summary>
     public bool IsSettled
     {
         get

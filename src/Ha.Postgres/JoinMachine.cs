@@ -30,7 +30,8 @@ public enum DataState
 /// <param name="RewindFailed">True if pg_rewind was tried and failed.</param>
 /// <param name="IsDiverged">True if the server ran as a standby and cannot replicate because its WAL has diverged from
 /// the primary's.</param>
-/// <param name="HasSuccessors">True if promotable standbys exist and have not yet had time to be promoted.</param>
+/// <param name="HasSuccessors">True if this node was the primary and is still giving its standbys time to take
+/// over.</param>
 public sealed record JoinView(
     string Self, SyncRecord? Record, DataState Data, ulong SystemId, WalPosition Own, bool IsPrimaryUp, ulong? Fork,
     bool RewindFailed, bool IsDiverged, bool HasSuccessors)

@@ -13,7 +13,8 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
     private const string AutoFile = "postgresql.auto.conf";
     internal const string PasswordFile = "ha.pgpass";
 
-    // The log is never rotated, and only its last lines explain why the server exited.
+    // How many lines to read from the end of the start log. The log is never rotated, and only its last lines explain
+    // why the server exited.
     private const int LastLines = 100;
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 

@@ -34,7 +34,8 @@ internal sealed class PostgresFollower(PostgresServer server)
     private Task<ReplicationAnswer>? _probe;
     private string _error = "";
 
-    /// <summary>Resets the join state, after a start or a demotion.</summary>
+    /// <summary>Resets the timers and the results of earlier rewind attempts. Called after a start or a
+    /// demotion.</summary>
     public void Reset()
     {
         (_streamedAt, _failedAt, _rewindFailed, _isDiverged, _rewinds) =
@@ -47,7 +48,8 @@ internal sealed class PostgresFollower(PostgresServer server)
     /// no problem.</summary>
     public string Error => _error.Length > 0 ? _error : server.DataDirectory.DiskWarning();
 
-    /// <summary>Returns the next step for joining the cluster, without performing it.</summary>
+    /// <summary>Returns the next step toward running as a standby (start, wait, rewind, clone or refuse), without
+    /// performing it.</summary>
     public JoinStep Plan()
     {
         var record = server.Facts.Record;
@@ -146,8 +148,8 @@ internal sealed class PostgresFollower(PostgresServer server)
             return false;
         }
 
-        // Do not rewind or clone on a full disk. The standby is merely out of space for WAL, and either would need even
-        // more.
+        // Do not rewind or clone on a full disk. The standby has only run out of space for WAL, and a rewind or a clone
+        // would need even more space.
         if (server.Time.GetElapsedTime(_streamedAt) < s_divergedAfter || server.DataDirectory.DiskWarning().Length > 0
             || await IsReplaying(cancel)
             || await ProbePrimary(record.Primary, status, cancel) is not { } refusal)
@@ -213,8 +215,8 @@ internal sealed class PostgresFollower(PostgresServer server)
         _ => "",
     };
 
-    /// <summary>True if the standby must be pointed at the current primary, because another node was promoted or a
-    /// promotion poll has ended.</summary>
+    /// <summary>True if the standby must be pointed at the current primary, because another node was promoted, or
+    /// because the standby was detached for a promotion and may now reconnect.</summary>
     public bool NeedsRepoint => !server.MustStayDetached
         && (_promises != server.Promise.Count || _pointed != server.Facts.Record?.Primary);
 

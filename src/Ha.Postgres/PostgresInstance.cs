@@ -4,9 +4,9 @@ using static Ha.InformationBase.Model.OcfExit;
 
 namespace Ha.Postgres;
 
-/// <summary>One <c>ha:postgresql</c> resource on this host. Executes the scheduler's actions and, between them, keeps
-/// the server in the requested role, answers other nodes' promotion polls, and monitors the server's process and
-/// connection.</summary>
+/// <summary>One <c>ha:postgresql</c> resource on this host. It executes the scheduler's actions. Between actions, it
+/// keeps the server in the requested role, monitors the server, and reports its WAL position to nodes that are about to
+/// be promoted.</summary>
 internal sealed class PostgresInstance : IDatabaseInstance
 {
     // The fraction of an operation's timeout that is used for stopping the server. The rest is reserved for publishing
@@ -131,8 +131,8 @@ internal sealed class PostgresInstance : IDatabaseInstance
 
         _join.Reset();
 
-        // If the server's exit was already published as the Unfit score, keep that score until the server replicates
-        // again. Changing it would cost another cluster commit while clients wait for the failover.
+        // Keep the Unfit score, which a monitor published when the server exited, until the server replicates again.
+        // Changing the score would cost another commit to the replicated log while clients wait for the failover.
         var score = _server.Facts.ScoreOf(_server.Facts.Cluster.Self) == PromotionScoreRules.Unfit
             ? PromotionScoreRules.Unfit : (int?)null;
         var (_, error) = await StopServer(ServerRole.Standby, limit, score);
@@ -216,9 +216,9 @@ internal sealed class PostgresInstance : IDatabaseInstance
 
         if (_wanted == ServerRole.Primary)
         {
-            // Lower the promotion score before the scheduler runs, so that a standby is promoted. If no standby can be,
-            // this node remains the one to restart as primary. The monitor does not wait for the cleanup; the next
-            // action does, through the server lock.
+            // Lower the promotion score before the scheduler runs, so that a standby is promoted. If no standby can
+            // take over, the score is only removed, and this node is later restarted as the primary. The monitor does
+            // not wait for the remaining processes to be killed; the next action waits for that on the server lock.
             _server.Log("the server's process is gone");
             if (_orphaned != _watched)
             {

@@ -31,8 +31,8 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
     private long _slotsAt;
     private string _exceptions = "";
 
-    /// <summary>Resets the state after a promotion. The argument is the list of synchronous standbys in effect, or null
-    /// if the daemon found the server already running.</summary>
+    /// <summary>Resets the state after the server was promoted, or after the daemon found it already running.</summary>
+    /// <param name="list">The synchronous standbys set at the promotion; null if the server was found running.</param>
     public void Reset(SyncList? list)
     {
         (_applied, _appliedFrom, _changedAt, _checkpoint, _slotsFor) =
@@ -72,8 +72,8 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
         _exceptions = exceptions.Length == 0 ? "" : $"acknowledges without a copy what comes from {exceptions}";
     }
 
-    /// <summary>Returns SQL that creates the missing replication slots for the given nodes, after dropping inactive
-    /// slots that belong to no node or are invalidated ("lost"), since those never retain WAL again. It also works on a
+    /// <summary>Returns SQL that ensures a replication slot for each given node. It first drops inactive slots that
+    /// belong to no node, or that are invalidated ("lost") and so will never retain WAL again. The SQL also works on a
     /// standby, where a new slot retains no WAL until it is used.</summary>
     public static string SlotsSql(ValueList<string> nodes)
     {

@@ -4,8 +4,8 @@ using Ha.Resources.Database;
 
 namespace Ha.Postgres;
 
-/// <summary>Promotes a PostgreSQL standby: polls the other nodes, fetches missing WAL, commits the new sync record, and
-/// only then enables writes.</summary>
+/// <summary>Promotes a PostgreSQL standby. It collects the other nodes' WAL positions, fetches missing WAL, commits the
+/// new <see cref="SyncRecord"/>, and only then enables writes.</summary>
 internal sealed class PostgresPromotion : ICandidate
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
@@ -49,8 +49,9 @@ internal sealed class PostgresPromotion : ICandidate
     /// <inheritdoc cref="PromotionPoll.Prepare"/>
     public Task Prepare(CancellationToken cancel) => _poll.Prepare(cancel);
 
-    // Create the replication slots early, because nodes that answer the poll start replicating from this standby. A
-    // node that finds no slot waits before retrying, which would delay client commits.
+    // Create the replication slots early, because the other standbys start replicating from this one as soon as they
+    // have reported their positions. A standby that finds no slot waits before retrying, which would delay client
+    // commits.
     async Task<bool> ICandidate.Detach(CancellationToken cancel)
     {
         var isFree = await _server.Detach(cancel);
@@ -129,8 +130,8 @@ internal sealed class PostgresPromotion : ICandidate
         _server.Configure(("synchronous_standby_names", list.Text));
     }
 
-    /// <summary>Withdraws this node's promotion poll. This is deferred until after the promotion so that it does not
-    /// delay clients.</summary>
+    /// <summary>Withdraws this node's request for the other nodes' positions (<see cref="PromotionPoll"/>). This is
+    /// deferred until after the promotion so that it does not delay clients.</summary>
     public Task<string> WithdrawPoll(CancellationToken cancel) => _server.Facts.SetPoll(null, cancel);
 
     // Streams the missing WAL from another standby. There is no primary at this point, and that WAL may contain

@@ -208,12 +208,12 @@ internal sealed class PostgresServer : IDisposable
         };
     }
 
-    /// <summary>The promise to stay disconnected from the old primary, given when this standby detaches for a
-    /// promotion.</summary>
+    /// <summary>Tracks how long this standby must stay disconnected from the old primary after it has reported its
+    /// position for a promotion.</summary>
     public StandbyPromise Promise { get; }
 
-    /// <summary>True while the server must stay disconnected from the old primary because of a promotion
-    /// poll.</summary>
+    /// <summary>True while the server must stay disconnected from the old primary, because it has reported its position
+    /// for a promotion (see <see cref="StandbyPromise"/>).</summary>
     public bool MustStayDetached => Promise.Holds(Facts.Record?.Primary);
 
     /// <summary>True if the server may still have replication slots, which only a primary needs.</summary>

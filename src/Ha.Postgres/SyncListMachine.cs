@@ -4,8 +4,9 @@ using Ha.Resources.Database;
 
 namespace Ha.Postgres;
 
-/// <summary>A value of <c>synchronous_standby_names</c>: each commit waits for any <paramref name="Needed"/> of the
-/// <paramref name="Voters"/>.</summary>
+/// <summary>A value of <c>synchronous_standby_names</c>.</summary>
+/// <param name="Voters">The names of the listed standbys.</param>
+/// <param name="Needed">How many of them each commit waits for.</param>
 public sealed record SyncList(ValueList<string> Voters, int Needed)
 {
     /// <summary>The empty list, with which commits wait for no standby.</summary>
@@ -85,16 +86,16 @@ public abstract record SyncStep
     /// <summary>Do nothing. <paramref name="Note"/> is a warning for the administrator, or empty.</summary>
     public sealed record Idle(string Note) : SyncStep;
 
-    /// <summary>Commit this sync record to the cluster log.</summary>
+    /// <summary>Commit this sync record to the replicated log.</summary>
     public sealed record Commit(SyncRecord Record) : SyncStep;
 
     /// <summary>Set <c>synchronous_standby_names</c> to this list.</summary>
     public sealed record Apply(SyncList List) : SyncStep;
 }
 
-/// <summary>Pure logic that adapts <c>synchronous_standby_names</c> to the connected standbys, without ever
-/// guaranteeing less than the committed sync record states. Whenever the primary fails, every acknowledged transaction
-/// is on at least <c>Needed</c> of the standbys (voters) in that record.</summary>
+/// <summary>Pure logic that adapts <c>synchronous_standby_names</c> to the connected standbys. The setting never
+/// guarantees less than the committed <see cref="SyncRecord"/> states. So whenever the primary fails, every
+/// acknowledged transaction is on at least <c>Needed</c> of the standbys listed in that record.</summary>
 public static class SyncListMachine
 {
     /// <summary>Returns the primary's next step.</summary>
@@ -110,8 +111,8 @@ public static class SyncListMachine
         var wanted = Wanted(view);
         var record = view.Record;
 
-        // The sync record must be committed first whenever the server is to accept additional standbys or wait for
-        // fewer.
+        // A change that weakens the guarantee (more standbys may acknowledge, or fewer must) is committed to the sync
+        // record before the server applies it.
         var wider = SyncRecord.Sorted(record.Voters.Concat(wanted.Voters));
         var fewer = Math.Min(record.Needed, wanted.Needed);
         if (wider != record.Voters || fewer != record.Needed)
@@ -124,8 +125,8 @@ public static class SyncListMachine
             return new SyncStep.Apply(wanted);
         }
 
-        // The sync record may state the stronger guarantee only once the listed standbys have all previously
-        // acknowledged transactions.
+        // A change that strengthens the guarantee (fewer standbys may acknowledge, or more must) is committed only once
+        // the listed standbys have all previously acknowledged transactions.
         if (record.Voters != wanted.Voters || record.Needed != wanted.Needed)
         {
             return view.AppliedFrom is { } from && HaveAll(view, wanted, from)
@@ -151,8 +152,9 @@ public static class SyncListMachine
         return needed == 0 || others.IsEmpty ? SyncList.None : new SyncList(others, Math.Min(needed, others.Count));
     }
 
-    /// <summary>Returns the sync record for a promotion. It keeps the previous voters and never raises the number of
-    /// copies, because previously acknowledged transactions are still only on those nodes.</summary>
+    /// <summary>Returns the <see cref="SyncRecord"/> for a promotion. It keeps the previous synchronous standbys and
+    /// never raises the number of copies, because previously acknowledged transactions are still only on those
+    /// nodes.</summary>
     public static SyncRecord PromotionRecord(string self, SyncRecord record, SyncList list, WalPosition at) =>
         record with
     {
@@ -171,8 +173,9 @@ public static class SyncListMachine
         Reached = view.Record.Reached with { Lsn = Math.Max(view.Record.Reached.Lsn, view.At) },
     });
 
-    // Returns the streaming standbys that have caught up to where the current list took effect. If they are too few and
-    // the primary must wait, the current list is kept as well.
+    // Returns the desired list: the streaming standbys that have caught up to the LSN at which the current list took
+    // effect. If there are too few and the rule requires commits to wait, the currently listed standbys are included
+    // too.
     private static SyncList Wanted(SyncView view)
     {
         var present = SyncRecord.Sorted(view.Standbys

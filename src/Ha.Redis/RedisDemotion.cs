@@ -34,8 +34,7 @@ internal sealed class RedisDemotion(RedisServer server)
     /// <returns>False if the server process could not be killed.</returns>
     public async Task<bool> Demote(TimeSpan limit)
     {
-        // If the server's exit was already published as the Unfit score, keep that score until the server replicates
-        // again.
+        // Keep the Unfit score, which a monitor published when the server exited, until the server replicates again.
         var score = server.Facts.ScoreOf(server.Facts.Cluster.Self) == PromotionScoreRules.Unfit
             ? PromotionScoreRules.Unfit : (int?)null;
         var publishing = PublishDemotion(score);
@@ -58,7 +57,7 @@ internal sealed class RedisDemotion(RedisServer server)
         }
         catch (OperationCanceledException)
         {
-            // Timed out. The promotion candidate will poll this node for its position instead.
+            // Publishing timed out. The node to be promoted will ask this node for its position instead.
         }
 
         return true;
@@ -75,7 +74,8 @@ internal sealed class RedisDemotion(RedisServer server)
         }
         catch (OperationCanceledException)
         {
-            // Timed out. The join request cannot be granted while the cluster is unavailable, so it is harmless.
+            // Removing the replica's request to connect timed out. That is harmless, because the primary cannot approve
+            // the request while the cluster is unavailable.
         }
 
         var status = server.Process.Find() ? await server.QueryStatus(CancellationToken.None) : null;

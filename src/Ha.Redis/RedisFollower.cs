@@ -24,7 +24,7 @@ internal sealed class RedisFollower(RedisServer server)
     /// soon.</summary>
     public bool IsConnecting { get; private set; }
 
-    /// <summary>Resets the state, after a start or a demotion.</summary>
+    /// <summary>Marks the server as not yet replicating. Called after a start or a demotion.</summary>
     public void Reset() => Error = "is on its way to follow";
 
     /// <summary>Runs one reconcile pass for a running replica.</summary>
@@ -40,8 +40,8 @@ internal sealed class RedisFollower(RedisServer server)
 
         if (server.MustStayDetached)
         {
-            // Stay detached during a promotion poll. The candidate is about to be promoted, or is fetching newer data
-            // from this server.
+            // Stay disconnected from the old primary during a promotion. The candidate is about to be promoted, or is
+            // fetching newer data from this server.
             Error = "";
             return;
         }

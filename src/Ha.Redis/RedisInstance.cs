@@ -4,9 +4,9 @@ using static Ha.InformationBase.Model.OcfExit;
 
 namespace Ha.Redis;
 
-/// <summary>One <c>ha:redis</c> resource on this host. Executes the scheduler's actions and, between them, keeps the
-/// server in the requested role, answers other nodes' promotion polls, and monitors the server's process and
-/// connection.</summary>
+/// <summary>One <c>ha:redis</c> resource on this host. It executes the scheduler's actions. Between actions, it keeps
+/// the server in the requested role, monitors the server, and reports its replication offset to nodes that are about to
+/// be promoted.</summary>
 internal sealed class RedisInstance : IDatabaseInstance
 {
     // Promotion scores for servers that lost their in-memory data in a restart. Both are lower than the score of any
@@ -71,8 +71,8 @@ internal sealed class RedisInstance : IDatabaseInstance
         return (Ok, "");
     }
 
-    // Launches the server and waits until it responds. If it cannot load its data, for example after a full disk, and
-    // was not the last primary, it is restarted empty, because it will do a full resync anyway.
+    // Launches the server and waits until it responds. A server that cannot load its data, for example after a full
+    // disk, is restarted empty, because it will do a full resync anyway. The last primary is never restarted empty.
     private async Task<string> Launch(TimeSpan limit, CancellationToken cancel)
     {
         var (began, facts) = (_server.Time.GetTimestamp(), _server.Facts);
@@ -211,8 +211,8 @@ internal sealed class RedisInstance : IDatabaseInstance
         _server.Dispose();
     }
 
-    // True if enough of the replicas that may have acknowledged writes (the voters) are available for one of them to be
-    // promoted safely.
+    // True if this node is the recorded primary, and enough of its synchronous standbys are available for one of them
+    // to be promoted safely.
     private bool HasSuccessors => _server.Facts is { Record: { } record } facts && record.Primary == facts.Cluster.Self
         && facts.Cluster.Members.Count(node =>
             node != record.Primary && record.Voters.Contains(node) && facts.ScoreOf(node) > 0) is var heirs

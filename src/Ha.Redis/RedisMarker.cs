@@ -3,14 +3,16 @@ using Ha.Resources.Database;
 
 namespace Ha.Redis;
 
-/// <summary>The marker file that the agent keeps in the data directory. It records during which server run the data is
-/// known to contain every acknowledged write, which Redis's own files do not show.</summary>
+/// <summary>A file that the agent keeps in the data directory. It records whether the data contains every acknowledged
+/// write, which Redis's own files do not show.</summary>
 /// <param name="Identity">The database's identifier. It is created at the first promotion and is the same on all
 /// nodes.</param>
-/// <param name="Era">The number of the latest promotion whose history this data belongs to.</param>
-/// <param name="Offset">The replication offset within that era if the server no longer reports it, such as after a
-/// clean shutdown; otherwise null.</param>
-/// <param name="Run">The <c>run_id</c> of that run, or <see cref="Clean"/> after a clean shutdown.</param>
+/// <param name="Era">The promotion number of the latest primary that this data came from, like a PostgreSQL
+/// timeline.</param>
+/// <param name="Offset">The data's replication offset if the server no longer reports it, such as after a clean
+/// shutdown; otherwise null.</param>
+/// <param name="Run">The <c>run_id</c> of the server run that last held every acknowledged write, or
+/// <see cref="Clean"/> after a clean shutdown.</param>
 public sealed record RedisMarker(ulong Identity, int Era, ulong? Offset, string Run)
 {
     /// <summary>The <see cref="Run"/> value after a clean shutdown, when all data is on disk.</summary>

@@ -4,10 +4,11 @@ using Ha.Resources.Database;
 namespace Ha.Redis;
 
 /// <summary>The periodic work on a primary: maintains the set of replicas that may connect and acknowledge writes (the
-/// voters), and produces warnings for the administrator.</summary>
+/// synchronous standbys), and produces warnings for the administrator.</summary>
 internal sealed class RedisPrimaryLoop(RedisServer server)
 {
-    // A replica that merely lost its connection reconnects within this time, so it is not locked out any sooner.
+    // How long a replica must be offline before its ACL user is disabled. A replica that merely lost its connection
+    // reconnects within this time.
     private static readonly TimeSpan s_absence = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<string, ulong> _deniedAt = new(StringComparer.Ordinal);

@@ -4,8 +4,8 @@ using Ha.Resources.Database;
 
 namespace Ha.Redis;
 
-/// <summary>Promotes a Redis replica: polls the other nodes, fetches missing writes, commits the new sync record, and
-/// only then enables writes.</summary>
+/// <summary>Promotes a Redis replica. It collects the other nodes' offsets, fetches missing writes, commits the new
+/// <see cref="SyncRecord"/>, and only then enables writes.</summary>
 internal sealed class RedisPromotion : ICandidate
 {
     private static readonly TimeSpan s_fetchTimeout = TimeSpan.FromSeconds(10);
@@ -53,8 +53,8 @@ internal sealed class RedisPromotion : ICandidate
     /// <inheritdoc cref="PromotionPoll.Prepare"/>
     public Task Prepare(CancellationToken cancel) => _poll.Prepare(cancel);
 
-    /// <summary>Withdraws this node's promotion poll. This is deferred until after the promotion so that it does not
-    /// delay clients.</summary>
+    /// <summary>Withdraws this node's request for the other nodes' positions (<see cref="PromotionPoll"/>). This is
+    /// deferred until after the promotion so that it does not delay clients.</summary>
     public Task<string> WithdrawPoll(CancellationToken cancel) => _server.Facts.SetPoll(null, cancel);
 
     /// <summary>Promotes the server.</summary>
@@ -103,9 +103,9 @@ internal sealed class RedisPromotion : ICandidate
         return error;
     }
 
-    // A disconnected Redis replica does not serve replication, so the other server is temporarily made a primary that
-    // rejects writes and is not published to the cluster. Its own agent does not interfere, because it has promised to
-    // stay detached during the poll.
+    // Fetches missing writes from a more advanced replica. A disconnected Redis replica does not serve replication, so
+    // that server is briefly made a primary that rejects writes. The cluster does not record this role. The other
+    // node's agent does not interfere, because it leaves its server alone during a promotion (see StandbyPromise).
     async Task<string> ICandidate.Fetch(PromotionAnswer.After after, CancellationToken cancel)
     {
         var (settings, cluster) = (_server.Settings, _server.Facts.Cluster);
@@ -134,7 +134,7 @@ internal sealed class RedisPromotion : ICandidate
         }
     }
 
-    // Catches up to the offset that the other server currently reports, rather than the offset in its poll answer,
+    // Catches up to the offset that the other server reports now. The offset that it published earlier may not apply,
     // because a restarted server counts its offset from the start again.
     private async Task<string> CatchUp(
         PromotionAnswer.After after, string address, ulong end, CancellationToken cancel)

@@ -6,8 +6,8 @@ namespace Ha.Redis;
 /// <summary>Pure logic that decides whether a Redis server may be promoted.</summary>
 /// <remarks>Redis keeps its data in memory, so a server that has exited may have lost its latest acknowledged writes,
 /// whatever is on its disk. The promoted replica must therefore have kept running, and must be the most advanced of the
-/// replicas that may have acknowledged writes (the voters). A report with identity 0 comes from a server without such
-/// data.</remarks>
+/// synchronous standbys. A <see cref="DataReport"/> whose system ID is 0 comes from a server that has no data or may
+/// have lost writes.</remarks>
 public static class RedisPromotionChecks
 {
     /// <summary>Decides whether the candidate may be promoted.</summary>
@@ -85,7 +85,7 @@ public static class RedisPromotionChecks
             : new PromotionAnswer.Yes("all servers ended: it has on its disk what was written up to the last second");
     }
 
-    // Handles the first promotion. Every member must have answered, and no other node may have data.
+    // Decides on the first promotion. Every member must have reported its position, and no other node may have data.
     private static PromotionAnswer First(PromotionView view)
     {
         var missing = view.Members

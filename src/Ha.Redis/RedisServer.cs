@@ -61,16 +61,16 @@ internal sealed class RedisServer : IDisposable
 
     public ServerProcess Process { get; }
 
-    /// <summary>The promise to stay disconnected from the old primary, given when this replica detaches for a
-    /// promotion.</summary>
+    /// <summary>Tracks how long this replica must stay disconnected from the old primary after it has reported its
+    /// position for a promotion.</summary>
     public StandbyPromise Promise { get; }
 
-    /// <summary>True while the server must stay disconnected from the old primary because of a promotion
-    /// poll.</summary>
+    /// <summary>True while the server must stay disconnected from the old primary, because it has reported its position
+    /// for a promotion (see <see cref="StandbyPromise"/>).</summary>
     public bool MustStayDetached => Promise.Holds(Era);
 
-    /// <summary>True if a restart may have cost the server writes that it acknowledged. It becomes false once the
-    /// committed sync record no longer relies on this node.</summary>
+    /// <summary>True if the server may have lost acknowledged writes in a restart. It becomes false once the committed
+    /// <see cref="SyncRecord"/> lists this node neither as the primary nor as a synchronous standby.</summary>
     public bool MayHaveLostWrites { get; set; } = true;
 
     /// <summary>The most recently queried status, or null if the server has not responded since it was last
@@ -273,8 +273,9 @@ internal sealed class RedisServer : IDisposable
         (LastStatus, _polledAt) = (null, Time.GetTimestamp());
     }
 
-    /// <summary>Returns this node's replication position for a promotion poll, or null if it cannot be determined at
-    /// the moment. The identity is 0 if the node has no data or may have lost acknowledged writes.</summary>
+    /// <summary>Returns the replication position to report to a promotion candidate, or null if it cannot be determined
+    /// at the moment. The report's system ID is 0 if the node has no data or may have lost acknowledged
+    /// writes.</summary>
     public async Task<DataReport?> GetDataReport(CancellationToken cancel)
     {
         var (self, record) = (Facts.Cluster.Self, Facts.Record);
@@ -316,8 +317,8 @@ internal sealed class RedisServer : IDisposable
         if (await QueryStatus(cancel) is { IsPrimary: true } status && IsComplete(status)
             && Facts.Record?.Primary == Facts.Cluster.Self)
         {
-            // This server is the current primary and is being polled, for example after a brief absence. Only a demote
-            // action may end its role.
+            // This server is still the primary, although another node asked for its position, for example after a brief
+            // network outage. Only a demote action may end its role.
             return true;
         }
 

@@ -6,9 +6,10 @@ namespace Ha.Redis;
 /// <summary>The primary's view of another node.</summary>
 /// <param name="IsWaiting">True if the node's server is running and has asked for permission to replicate.</param>
 /// <param name="IsOnline">True if it is connected and synchronized, so that its acknowledgments count.</param>
-/// <param name="IsGone">True if it has not been online for some time.</param>
+/// <param name="IsGone">True if it has been offline for longer than a reconnect takes.</param>
 /// <param name="Acknowledged">The replication offset that it has acknowledged.</param>
-/// <param name="DeniedAt">The primary's offset when the node was locked out; null while it may connect.</param>
+/// <param name="DeniedAt">The primary's offset when the node's ACL user was disabled; null while it may
+/// connect.</param>
 public sealed record RedisReplicaView(
     string Node, bool IsWaiting, bool IsOnline, bool IsGone, ulong Acknowledged, ulong? DeniedAt);
 
@@ -33,17 +34,17 @@ public abstract record VoterStep
     public sealed record Commit(SyncRecord Record) : VoterStep;
 }
 
-/// <summary>Pure logic that maintains the voters: the replicas that may acknowledge writes.</summary>
-/// <remarks>WAIT counts any connected replica, so only the replicas in the committed sync record are allowed to
-/// connect. A voter is removed only after it has been locked out and another replica has everything that it alone may
-/// have had. So whenever the primary fails, every write confirmed by WAIT is on at least one of the record's
-/// voters.</remarks>
+/// <summary>Pure logic that maintains the synchronous standbys: the replicas that may acknowledge writes.</summary>
+/// <remarks>WAIT counts any connected replica, so only the replicas in the committed <see cref="SyncRecord"/> are
+/// allowed to connect. A standby is removed from the record only after it has been locked out, and another standby has
+/// everything that it may have received. So whenever the primary fails, every write confirmed by WAIT is on at least
+/// one listed standby.</remarks>
 public static class RedisVoterMachine
 {
     /// <summary>Returns the primary's next step.</summary>
     /// <param name="self">The primary's node name.</param>
-    /// <param name="record">The committed sync record. The primary itself remains a voter until a replica has all the
-    /// data that it had at promotion.</param>
+    /// <param name="record">The committed sync record. It lists the primary among the synchronous standbys until a
+    /// replica has all the data that the primary had at its promotion.</param>
     /// <param name="others">All other nodes.</param>
     public static VoterStep Next(string self, SyncRecord record, ValueList<RedisReplicaView> others)
     {
@@ -77,8 +78,8 @@ public static class RedisVoterMachine
             : new VoterStep.Idle(sure.Count > 0);
     }
 
-    /// <summary>Returns the sync record for a promotion. The previous voters are kept, because they still hold the
-    /// previously acknowledged writes, and the new primary has all of those.</summary>
+    /// <summary>Returns the <see cref="SyncRecord"/> for a promotion. The previous synchronous standbys are kept,
+    /// because they still hold the previously acknowledged writes, and the new primary has all of those.</summary>
     /// <param name="self">The node being promoted.</param>
     /// <param name="record">The previous record; null for the first promotion.</param>
     /// <param name="identity">The database identifier.</param>

@@ -33,8 +33,8 @@ public sealed record Knobs
     /// <summary>The maximum bytes of log entries in one message of a log transfer.</summary>
     public int ChunkBytes { get; init; } = 48 * 1024;
 
-    /// <summary>How often a node sends itself an echo message through the engine, and how long it waits for the
-    /// delivery.</summary>
+    /// <summary>A node checks its engine by sending itself an echo message. This is the interval between echoes and the
+    /// timeout for the delivery of one.</summary>
     public (TimeSpan Interval, TimeSpan Timeout) Echo { get; init; } =
         (TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(10));
 

@@ -2,9 +2,9 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation;
 
-/// <summary>The last phase of a seeded run: injects one more fault into the healed, idle cluster and checks that the
-/// cluster recovers within a time limit. Each seed checks one of the liveness invariants L4, L5 and L7 to L10 (see
-/// <c>InvariantTable</c>).</summary>
+/// <summary>The last phase of a simulation run. It injects one more fault into the recovered, idle cluster and checks
+/// that the cluster recovers again within a time limit. The seed selects one of the liveness invariants L4, L5 and L7
+/// to L10, which <c>InvariantTable</c> lists.</summary>
 internal sealed class LivenessCheck(SimulatedCluster cluster, Random random, Func<bool> isServed, Func<bool> isFormed)
 {
     private static readonly TimeSpan s_recovery = TimeSpan.FromSeconds(20);
@@ -69,8 +69,8 @@ internal sealed class LivenessCheck(SimulatedCluster cluster, Random random, Fun
         }
     }
 
-    // If the other nodes have no majority, the lost node must come back first. Fencing reboots it, which powers it on
-    // again.
+    // If the surviving nodes have no majority, resources can run only after the lost node is back. The node comes back
+    // because its fencing action, a reboot, powers it on.
     private void Lose(SimulatedHost host, string what)
     {
         cluster.PowerOff(host.Name);

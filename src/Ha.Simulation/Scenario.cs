@@ -60,10 +60,10 @@ public static class Scenario
         };
     }
 
-    /// <summary>Chooses what a seed adds to the base configuration (clones in about half of the seeds, virtual routers
-    /// in a few) and returns a configuration generator. Every configuration that is applied during the run contains the
-    /// same additions.</summary>
-    /// <param name="random">The seed's random stream for this choice.</param>
+    /// <summary>Returns a function that generates the seed's configurations from a random stream and a node count. The
+    /// seed decides once which resources are added to the base configuration: clones for about half of the seeds, and
+    /// virtual routers for a few. Every configuration of the run therefore has the same resources.</summary>
+    /// <param name="random">The seed's random stream for this decision.</param>
     /// <param name="isQuiet">True to leave out virtual routers, which send many messages per second.</param>
     public static Func<Random, int, Configuration> Of(Random random, bool isQuiet)
     {

@@ -2,20 +2,21 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation;
 
-/// <summary>Runs many seeds in parallel on all cores and holds their totals.</summary>
+/// <summary>The totals of a batch of simulation runs, one per seed. <see cref="Run"/> executes a batch in parallel on
+/// all cores.</summary>
 /// <param name="Seeds">The number of seeds that ran.</param>
 /// <param name="Hours">Total simulated hours.</param>
 /// <param name="Faults">The number of injected faults.</param>
-/// <param name="Events">Total steps of all simulation schedulers.</param>
+/// <param name="Events">The total number of steps of the runs' event loops.</param>
 /// <param name="LongestHealing">The longest time from the end of the faults until a cluster was healthy.</param>
 /// <param name="LongestForming">The longest time from the end of the faults until all nodes were in one epoch.</param>
-/// <param name="Problems">The seed and the violation of each failed run.</param>
+/// <param name="Problems">The seed and the invariant violation of each failed run.</param>
 public sealed record SeedBatch(
     int Seeds, double Hours, long Faults, long Events, TimeSpan LongestHealing, TimeSpan LongestForming,
     ValueList<(int Seed, string Problem)> Problems)
 {
-    /// <summary>One seed in this many runs twice to check that runs are deterministic. The second run disables the
-    /// cache that the replicas share.</summary>
+    /// <summary>Every Nth seed runs twice, to check that runs are deterministic; this is N. The second run disables the
+    /// cache that the simulated replicas share.</summary>
     private const int DeterminismCheckInterval = 100;
 
     /// <summary>The totals of an empty batch.</summary>

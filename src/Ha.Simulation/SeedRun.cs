@@ -18,8 +18,8 @@ public sealed class SeedRun : IDisposable
     /// <summary>Extra steps allowed per simulated hour of a long run. A typical hour takes 10,000.</summary>
     private const long MaxStepsPerHour = 200_000;
 
-    /// <summary>In one run out of this many, the production log store mirrors the simulated disks to real
-    /// files.</summary>
+    /// <summary>In every Nth run, the writes to the simulated disks also go through the production log store to real
+    /// files; this is N.</summary>
     private const int SeedsBetweenRealFiles = 50;
 
     private static readonly TimeSpan s_boot = TimeSpan.FromSeconds(40);
@@ -33,10 +33,12 @@ public sealed class SeedRun : IDisposable
     /// It covers fencing with retries, failure timeouts and resource starts.</summary>
     public static readonly TimeSpan HealingBound = TimeSpan.FromSeconds(600);
 
-    // Failures expire after 20 s. A resource that was banned from a node because of them may then move back.
+    // Long enough for the resources' failure-timeout of 20 s to pass. A resource that its fail count had banned from a
+    // node may move back during this time.
     private static readonly TimeSpan s_expiry = TimeSpan.FromSeconds(25);
 
-    // Long enough for last-moment administrator requests to be answered; their deadline is 20 s.
+    // Long enough for an administrator request from the very end of the fault phase to get its reply. Requests time out
+    // after 20 s.
     private static readonly TimeSpan s_lastAnswers = TimeSpan.FromSeconds(21);
     private static readonly TimeSpan s_quiet = TimeSpan.FromSeconds(30);
 
@@ -44,6 +46,7 @@ public sealed class SeedRun : IDisposable
     private readonly Configuration _configuration;
     private readonly Configuration _first;
     private readonly bool _hasStore;
+    // True if the run has a shortened fault phase; see FaultSchedule.FirstBriefSeed.
     private readonly bool _isBrief;
     private readonly long _maxSteps;
     private (Cib? Cib, long Now, bool IsSettled) _planned;
@@ -108,7 +111,7 @@ public sealed class SeedRun : IDisposable
     /// violation.</summary>
     public int FaultCount => _injector.Injected;
 
-    /// <summary>The number of injected faults that were failures or administrator requests, not repairs.</summary>
+    /// <summary>The number of injected faults, not counting repairs (see <see cref="Fault.IsRepair"/>).</summary>
     public int BreakCount => Faults.Take(FaultCount).Count(fault => !fault.IsRepair);
 
     /// <summary>The first invariant violation; empty if there was none.</summary>
@@ -120,8 +123,8 @@ public sealed class SeedRun : IDisposable
     /// <summary>The time from the end of the faults until all nodes were in one epoch.</summary>
     public TimeSpan FormedAfter { get; private set; }
 
-    // A brief run ends with either the liveness check or the stability check, depending on its seed. Other runs do
-    // both.
+    // To save time, a brief run (see FaultSchedule.FirstBriefSeed) ends with only one of the liveness check and the
+    // stability check, chosen by its seed. Other runs do both.
     private bool ChecksLiveness => !_isBrief || Seed % 2 == 0;
 
     private bool ChecksStability => !_isBrief || Seed % 2 != 0;
@@ -204,8 +207,8 @@ public sealed class SeedRun : IDisposable
         }
     }
 
-    // Most brief runs have two or three nodes, like most real clusters. Small clusters are also much faster to
-    // simulate.
+    // Returns the node count of a brief run (see FaultSchedule.FirstBriefSeed). Most have two or three nodes, like most
+    // real clusters. Small clusters are also much faster to simulate.
     private static int SizeOfBrief(Random random) => random.Next(10) switch
     {
         0 => 1,
@@ -214,7 +217,8 @@ public sealed class SeedRun : IDisposable
         _ => 4 + random.Next(4),
     };
 
-    // A brief run continues as soon as the condition holds; other runs wait for the full time.
+    // A brief run (see FaultSchedule.FirstBriefSeed) stops waiting as soon as the condition is true. Other runs wait
+    // for the full time.
     private void WaitDuringStartup(TimeSpan time, Func<bool> isReached) =>
         Cluster.Scheduler.RunUntil(() => IsBroken || (_isBrief && isReached()), time);
 
@@ -373,7 +377,8 @@ public sealed class SeedRun : IDisposable
         && view.Cib.Status.Fencing.All(record => record.State != FencingState.Pending)
         && IsSettledAt(view.Cib, host.Seconds);
 
-    // Called after every step, so the result is cached. It depends only on the CIB and the current second.
+    // This method is called after every simulation step, so it caches its result, which depends only on the CIB and the
+    // current second.
     private bool IsSettledAt(Cib cib, long now)
     {
         if (!ReferenceEquals(_planned.Cib, cib) || _planned.Now != now)

@@ -18,7 +18,7 @@ public sealed class SeedStreams(long seed)
         return hash;
     }
 
-    // The SplitMix64 finalizer, so that adjacent seeds give unrelated streams.
+    // Scrambles the bits with the SplitMix64 finalizer, so that adjacent seeds give unrelated streams.
     private static ulong Mix(ulong value)
     {
         value += 0x9E3779B97F4A7C15;

@@ -70,7 +70,7 @@ public sealed partial class SimulatedCluster : IDisposable
     /// <summary>The settings of this run.</summary>
     public Knobs Knobs { get; }
 
-    /// <summary>The seed's random streams.</summary>
+    /// <summary>The source of the run's random number generators, which are all derived from the seed.</summary>
     public SeedStreams Streams { get; }
 
     /// <summary>The simulated cluster engine and network.</summary>
@@ -100,8 +100,8 @@ public sealed partial class SimulatedCluster : IDisposable
     /// <summary>The faults that currently affect all fence devices.</summary>
     public FencingFaults FencingFaults { get; set; } = FencingFaults.None;
 
-    /// <summary>Returns the faults for one fencing request. If null, <see cref="FencingFaults"/> applies to every
-    /// request.</summary>
+    /// <summary>A callback that chooses the fence device's faults for each fencing request. If the callback is null,
+    /// <see cref="FencingFaults"/> applies to every request.</summary>
     public Func<FenceRequest, FencingFaults>? DeviceFaults { get; set; }
 
     /// <summary>Called once per epoch, when its first member becomes active in it.</summary>
@@ -111,7 +111,7 @@ public sealed partial class SimulatedCluster : IDisposable
     /// failing the run.</summary>
     public bool IsAltered { get; set; }
 
-    /// <summary>The range of time from fencing a host until its daemon runs again.</summary>
+    /// <summary>The shortest and longest time that a fenced host takes to reboot and start its daemon.</summary>
     public (TimeSpan Shortest, TimeSpan Longest) BootTime { get; init; } =
         (TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(15));
 

@@ -32,7 +32,8 @@ public sealed class SimulatedHost(string name, uint number, SimulatedDisk disk, 
     /// <summary>The root actor of the running daemon; null if there is none.</summary>
     public IActorRef? Node { get; internal set; }
 
-    /// <summary>The running daemon's latest replica view; null if there is none.</summary>
+    /// <summary>The CIB and epoch state that the running daemon's replica last published; null if no daemon is running
+    /// or it has published nothing yet.</summary>
     public ReplicaView? View { get; internal set; }
 
     /// <summary>When the replica last left an active epoch or the daemon last resumed from a pause.</summary>

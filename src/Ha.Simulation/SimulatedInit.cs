@@ -3,7 +3,7 @@ using Ha.Actors.Execution;
 
 namespace Ha.Simulation;
 
-/// <summary>The part that simulates the init system: it stops daemons cleanly, shuts hosts down, and starts both
+/// <summary>The simulated init system of the hosts: it stops daemons cleanly, shuts hosts down, and starts both
 /// again.</summary>
 public sealed partial class SimulatedCluster
 {

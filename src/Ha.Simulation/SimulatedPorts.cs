@@ -6,8 +6,8 @@ using Ha.Simulation.Fakes;
 
 namespace Ha.Simulation;
 
-/// <summary>The part that handles the daemons' calls to the outside: logging, the watchdog, resource agents and
-/// power.</summary>
+/// <summary>Handles the simulated daemons' calls to the outside world: logging, the watchdog, resource agents and power
+/// switches.</summary>
 public sealed partial class SimulatedCluster
 {
     /// <summary>The value of every secret in a simulated configuration. It must never appear in a log.</summary>

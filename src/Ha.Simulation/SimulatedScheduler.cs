@@ -3,8 +3,9 @@ using Ha.Simulation.Daemons;
 
 namespace Ha.Simulation;
 
-/// <summary>The single-threaded event loop of the simulation, in virtual time. When several actor turns (runs of a
-/// mailbox) are ready, a seeded generator picks the next one, so a seed fully determines the run.</summary>
+/// <summary>The single-threaded event loop of the simulation, which runs in virtual time. It executes timers and actor
+/// turns; a turn is one run of an actor's mailbox. When several turns are ready, a seeded random generator picks the
+/// next one, so the seed fully determines the run.</summary>
 public sealed class SimulatedScheduler
 {
     private readonly Random _random;
@@ -24,7 +25,7 @@ public sealed class SimulatedScheduler
     /// <summary>The true time of day, without any host's clock offset.</summary>
     public DateTimeOffset WallClock => _epoch + Now;
 
-    /// <summary>The number of actor turns and timers that have run.</summary>
+    /// <summary>The number of timers and actor turns (mailbox runs) that have been executed.</summary>
     public long Steps { get; private set; }
 
     /// <summary>Schedules a callback after a virtual delay. The callback belongs to no daemon, so pausing or killing
@@ -77,7 +78,7 @@ public sealed class SimulatedScheduler
     /// <summary>Runs everything that is ready, without advancing time.</summary>
     public void RunUntilIdle() => Run(() => Step(Now));
 
-    /// <summary>Queues an actor turn of a daemon.</summary>
+    /// <summary>Queues one run of an actor's mailbox for a daemon.</summary>
     internal void Post(SimulatedDaemon program, IRunnable turn)
     {
         if (_thread is { } thread && thread != Thread.CurrentThread)
@@ -91,7 +92,7 @@ public sealed class SimulatedScheduler
         _ready.Add((program, turn));
     }
 
-    /// <summary>Removes a daemon's pending turns from the ready list and returns them.</summary>
+    /// <summary>Removes a daemon's queued mailbox runs from the ready list and returns them.</summary>
     internal List<IRunnable> Withdraw(SimulatedDaemon program)
     {
         var turns = _ready.Where(one => one.Program == program).Select(one => one.Turn).ToList();

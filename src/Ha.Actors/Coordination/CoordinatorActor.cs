@@ -39,8 +39,8 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
     private ReplicaView? _view;
     /// <summary>True if the state has changed since the last plan in a way that could make an action ready.</summary>
     private bool _isDirty;
-    /// <summary>The number of proposed changes without an answer. Invariant: it is never negative, and a new plan is
-    /// made only while it is zero.</summary>
+    /// <summary>The number of proposed changes whose outcome has not arrived. Invariant: it is never negative, and a
+    /// new plan is made only while it is zero.</summary>
     private int _inFlight;
     private long _requests;
     private long _transition;
@@ -52,16 +52,18 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
     /// <summary>Tracks clone notifications across plans. It is reset when this node is not the coordinator.</summary>
     private NotifyTracker _notifications = NotifyTracker.Empty;
 
-    // The last entry that was planned for before it was committed. Its commit needs no second plan.
+    // The epoch and index of the last log entry that the coordinator planned for before it was committed. Its commit
+    // needs no second plan.
     private (long Epoch, long Index) _plannedAhead;
-    /// <summary>True while the replica holds back entries until this actor has planned.</summary>
+    /// <summary>True while the replica delays sending new log entries until this actor has planned; see
+    /// <c>AppendBatch</c>.</summary>
     private bool _isWaitedFor;
     /// <summary>The cluster time at which the plan may change without any event; null if there is no such
     /// time.</summary>
     private long? _recheckAt;
     private TimeSpan _nextPlanAt;
     private bool _isThrottled;
-    /// <summary>Caches the last plan with its CIB and time.</summary>
+    /// <summary>The last plan, with the CIB and the cluster time that it was computed from.</summary>
     private (Cib Cib, long At, Plan Plan)? _planned;
 
     /// <inheritdoc/>
@@ -117,9 +119,9 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
         PlanIfDirty();
     }
 
-    // Returns true if a change could make another action ready. That excludes the intents that this actor just
-    // proposed, alert progress, and a negative probe while other probes of the resource are pending, because anything
-    // that waits for one probe waits for all.
+    // Returns true if a change could make another action ready. Three kinds of change cannot: the intents that this
+    // actor just proposed, a move of the alert cursor, and a "not running" probe result while other probes of the
+    // resource are pending. An action that waits for one probe of a resource waits for all of them.
     private bool NeedsReplan(CibChange change, Cib cib) => change switch
     {
         CibChange.RecordIntent => !_awaitsResults,
@@ -162,8 +164,9 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
         ProposeChanges(view, plan, ChangesOf(view, plan, ref notices), notices, onlyIn: 0);
     }
 
-    // Plans for an operation result, fencing result or administrator request before it is committed. The resulting
-    // changes follow it in the log in the same epoch or are dropped, so any log that holds them also holds that entry.
+    // Plans for an operation result, fencing result or administrator request before its log entry is committed. The
+    // resulting changes are either appended after that entry in the same epoch or dropped. Any log that holds them
+    // therefore also holds that entry.
     private void PlanAhead(ReplicaEvent.UncommittedEntry foreseen)
     {
         // Plan ahead only if the entry is the sole difference from the state that was last planned.
@@ -291,8 +294,8 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
         return _transition;
     }
 
-    // Assigns a new executor to each pending fencing request that has none, such as a manual request, or whose executor
-    // is the target itself or has left the cluster.
+    // Chooses a new executing node for each pending fencing request that needs one. That is the case if the request has
+    // none (a manual request), or if its node is the target itself or has left the cluster.
     private IEnumerable<CibChange> Reassignments(ReplicaView view) =>
         view.Cib.Status.Fencing
             .Where(record => record.State == FencingState.Pending

@@ -4,8 +4,8 @@ using Ha.Policy;
 
 namespace Ha.Actors.Coordination;
 
-/// <summary>The coordinator's decisions other than scheduling, as pure functions: when to plan again, when to plan
-/// ahead, and when a move is finished.</summary>
+/// <summary>The coordinator's decisions other than scheduling, as pure functions: when to plan again, when to plan for
+/// an uncommitted entry, and when a requested move is finished.</summary>
 /// <remarks>
 /// <para>A one-time move ends when the resource has arrived, or when the cluster is idle and the resource has not
 /// moved. Otherwise its temporary constraint would pin or ban the resource indefinitely.</para>
@@ -13,15 +13,15 @@ namespace Ha.Actors.Coordination;
 /// Otherwise stale scores would move the role straight back.</para>
 /// <para>For an unchanged CIB, a plan is reused only within the same second, or while it is empty and its recheck time
 /// has not arrived. Otherwise failure timeouts and date rules would be missed.</para>
-/// <para>Planning is skipped after a negative probe only if another probe of the resource is pending on a live node. A
-/// failed node never reports, so the skipped plan would never be made up for.</para>
+/// <para>Planning is skipped after a "not running" probe result only if another probe of the resource is pending on a
+/// live node. A failed node never returns its result, so nothing would trigger the skipped plan.</para>
 /// <para>Only operation intents and history removals may be proposed on the basis of an uncommitted entry. Fencing and
 /// the end of a move wait for the commit.</para>
 /// </remarks>
 public static class CoordinatorRules
 {
-    /// <summary>How long after its request the move of a promoted role stays in force while the promotion scores still
-    /// favor the old node. Agents update their scores at their next monitor.</summary>
+    /// <summary>The maximum time, counted from the request, for which the move of a promoted role stays in force while
+    /// the promotion scores still favor the old node. Agents update their scores at their next monitor.</summary>
     public const long ScoresGraceSeconds = 60;
 
     /// <summary>Returns the changes that end finished moves: the resource has arrived and will stay without the move,
@@ -31,7 +31,7 @@ public static class CoordinatorRules
     /// <param name="now">The cluster time in Unix seconds.</param>
     public static IEnumerable<CibChange> EndedMoves(Plan plan, Cib cib, long now)
     {
-        // The plan lists resources only while there are moves, so this value is meaningful only inside the loop.
+        // plan.Resources is filled only while a move is requested, so isQuiet is meaningful only inside the loop.
         var isQuiet = plan.IsSettled && plan.Resources.All(resource => resource.InFlight.Length == 0);
         foreach (var move in cib.Status.Moves)
         {
@@ -77,8 +77,8 @@ public static class CoordinatorRules
             && state.History.Any(history => history.ResourceId == result.ResourceId && history.Entries.Any(entry =>
                 entry is { Operation: OperationName.Monitor, Interval.Ticks: 0, Status: OperationStatus.Pending })));
 
-    /// <summary>Returns true for latency-critical changes, whose consequences are planned while they are being written:
-    /// operation and fencing results, moves and drains.</summary>
+    /// <summary>Returns true for the latency-critical changes: operation results, fencing results, moves and drains.
+    /// The coordinator plans their consequences while the change is still being written to disk.</summary>
     public static bool IsPlannedAhead(CibChange change) => change is CibChange.RecordResult or CibChange.RecordFencing
         or CibChange.RequestMove or CibChange.SetAttribute { Name: "standby" };
 

@@ -8,8 +8,8 @@ using Ha.Resources.Agents;
 
 namespace Ha.Actors.Execution;
 
-/// <summary>Runs the operations that committed intents assign to this node, and proposes their results for the log. It
-/// corresponds to Pacemaker's executor (pacemaker-execd).</summary>
+/// <summary>Runs the operations that committed intents assign to this node, and proposes their results for the
+/// replicated log. It corresponds to Pacemaker's executor (pacemaker-execd).</summary>
 /// <remarks>
 /// <para>An operation is accepted only if its intent was committed in the epoch that is active on this node. An intent
 /// of an older epoch may have been superseded by a start on another node.</para>
@@ -19,8 +19,9 @@ namespace Ha.Actors.Execution;
 /// start or stop.</para>
 /// <para>A result is kept and proposed again until it is committed or rejected. Otherwise a lost message would leave
 /// the operation pending forever and block everything that depends on it.</para>
-/// <para>In each epoch, the node reports the operations that it is running or holding. The CIB drops all other pending
-/// entries of this node, and the scheduler plans them again.</para>
+/// <para>In each epoch, the node proposes a node report (<c>ReportNode</c>) that lists its running, queued and
+/// recurring operations and its uncommitted results. The CIB drops all other pending entries of this node, and the
+/// scheduler plans them again.</para>
 /// <para>After stopping resources on its own, the node reports a new incarnation, which discards its history and causes
 /// new probes. Otherwise the CIB would show stopped resources as running.</para>
 /// <para>Queued operations other than monitors are dropped when their resource enters maintenance mode. Otherwise a
@@ -64,14 +65,15 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     /// <summary>The private CIB that this node plans from while it stops resources on its own; otherwise null.
     /// Invariant: it is never replicated, and discarding it increments <see cref="_generation"/>.</summary>
     private Cib? _localCib;
-    /// <summary>The local CIB for which this node has already reported that it runs no resources.</summary>
+    /// <summary>The value of <see cref="_localCib"/> at the time when this node last notified its replica that it runs
+    /// no resources. It prevents duplicate notifications.</summary>
     private Cib? _reportedEmptyFor;
     private (Cib? Alone, long At, bool WasBusy) _lastStopPlan;
     /// <summary>The reason why this node must stop all resources; empty normally. Invariant: no intent is accepted
     /// while it is set.</summary>
     private string _stopReason = "";
     private LeaveProgress? _leave;
-    /// <summary>The epoch for which this node has proposed its report; 0 forces a new report.</summary>
+    /// <summary>The epoch in which this node last proposed its <c>ReportNode</c> change; 0 forces a new one.</summary>
     private long _reportedEpoch;
     private string _reportId = "";
     private int _generation;
@@ -163,14 +165,15 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 Context.System.EventStream.Publish(new NodeEnding(IsClean: true, ""));
                 break;
             case var _ when answer.Outcome is ChangeOutcome.Fail:
-                // The leave failed, and intents committed meanwhile were ignored. Send a new report, which removes them
-                // from the CIB.
+                // The clean shutdown (LeaveNode) was refused, and this node ignored the intents that were committed
+                // while it was pending. Propose a new ReportNode change, which removes those intents from the CIB.
                 _reportedEpoch = 0;
                 break;
         }
     }
 
-    // Schedules a tick unless the node is in an active epoch, has reported, and is not stopping.
+    // Schedules a tick unless there is nothing to retry: the node is in an active epoch, has proposed its ReportNode
+    // change, and is not stopping.
     private void TickSoon()
     {
         var isQuiet = _view is { Epoch: EpochState.Active active } && _reportedEpoch == active.Number
@@ -194,8 +197,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         _wasActive = true;
         if (_stopReason == LeavingReason)
         {
-            // An epoch is active again, so resume the normal shutdown: the coordinator moves the remaining resources,
-            // and the leave is logged.
+            // An epoch is active again, so resume the normal shutdown. The coordinator moves the remaining resources,
+            // and then the node's clean shutdown is committed to the replicated log.
             _stopReason = "";
         }
 
@@ -258,8 +261,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         }
     }
 
-    // Drops queued operations, except monitors, whose resource is in maintenance mode. A new report then removes their
-    // pending entries from the CIB.
+    // Drops queued operations, except monitors, whose resource is in maintenance mode. The next ReportNode change then
+    // removes their pending entries from the CIB.
     private void DropUnmanaged(Cib cib)
     {
         bool IsVoid(QueuedOperation queued) => queued.Epoch > 0
@@ -272,8 +275,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         }
     }
 
-    // Proposes this node's report, normally once per epoch: the operations that it is running or holding. The CIB drops
-    // pending entries that are not listed.
+    // Proposes this node's ReportNode change, normally once per epoch. It lists the running, queued and recurring
+    // operations and the uncommitted results. The CIB drops this node's pending entries that are not listed.
     private void Report()
     {
         if (_view is not { Epoch: EpochState.Active active } || _reportedEpoch == active.Number

@@ -46,8 +46,8 @@ public sealed partial class ExecutorActor
             $"{Incarnation}-leave-{++_serial}", _self, change, s_leaveDeadline));
     }
 
-    /// <summary>Stops resources without the cluster if quorum loss or a stop request requires it. The stops are planned
-    /// from a private copy of the CIB.</summary>
+    /// <summary>Stops this node's resources without the coordinator, if quorum loss or a stop request requires it. The
+    /// stops are planned from a private copy of the CIB.</summary>
     private void StopLocally()
     {
         if (_view is null || !MustStopLocally(_view))
@@ -82,8 +82,8 @@ public sealed partial class ExecutorActor
                 new EverythingStopped(_stopReason, LeaveMachine.Remaining(_localCib, _self).ToValueList()));
         }
 
-        // Once nothing runs here, report that to the replica. If the log cannot be written, the peers can then continue
-        // without fencing this node.
+        // Once this node runs no resources, notify the replica. If this node's disk has failed, the peers can then
+        // continue without fencing it.
         if (stops.IsEmpty && _running.Count == 0 && _wasActive && !ReferenceEquals(_reportedEmptyFor, _localCib)
             && LeaveMachine.IsKnownEmpty(_localCib, _self, Now))
         {

@@ -38,8 +38,8 @@ public abstract record LeaveStep
     /// <summary>Stop the resources locally, because there is no epoch in which they could be moved.</summary>
     public sealed record StopLocally : LeaveStep;
 
-    /// <summary>Stop accepting operations, and propose the leave, which records that this node runs no
-    /// resources.</summary>
+    /// <summary>Stop accepting operations, and propose a <c>LeaveNode</c> change. It records that this node has shut
+    /// down cleanly and runs no resources.</summary>
     public sealed record ProposeLeave : LeaveStep;
 
     /// <summary>Exit the daemon.</summary>
@@ -50,14 +50,15 @@ public abstract record LeaveStep
 
 /// <summary>Chooses the steps of a clean shutdown. Pure functions.</summary>
 /// <remarks>
-/// <para>A node proposes its leave only when all its resources are known to be stopped. Other nodes start those
-/// resources without fencing it, so a wrong leave would run a resource twice.</para>
+/// <para>A node records its clean shutdown with a <c>LeaveNode</c> change, which it proposes only when all its
+/// resources are known to be stopped. Other nodes then start those resources without fencing it, so a premature
+/// <c>LeaveNode</c> would run a resource twice.</para>
 /// <para>A resource whose stop failed, or that has not been probed yet, counts as running.</para>
-/// <para>If the timeout expires, the daemon exits without a leave. The node is then unclean, and its resources start
-/// elsewhere only after it is fenced or the daemon has returned. The timeout counts only idle time, so a slow stop does
-/// not cause fencing.</para>
-/// <para>A daemon restart, or a shutdown with only unmanaged resources left, also exits without a leave, because the
-/// resources keep running.</para>
+/// <para>If the timeout expires, the daemon exits without <c>LeaveNode</c>. The node is then unclean, and its resources
+/// start elsewhere only after it is fenced or the daemon has returned. The timeout counts only idle time, so a slow
+/// stop does not cause fencing.</para>
+/// <para>A daemon restart, or a shutdown with only unmanaged resources left, also exits without <c>LeaveNode</c>,
+/// because the resources keep running.</para>
 /// <para>Without an epoch, the node waits briefly and then stops its resources on its own. Otherwise the last nodes of
 /// a cluster could not shut down after losing quorum.</para>
 /// </remarks>
@@ -133,8 +134,8 @@ public static class LeaveMachine
     public static bool IsKnownEmpty(Cib alone, string node, long seconds) =>
         Remaining(alone, node).Count == 0 && !HasMoreToDo(alone, node, seconds);
 
-    // Returns true if this node's shutdown attribute is set in the committed CIB. A new incarnation's report clears the
-    // attribute, so it must be set after the daemon has joined.
+    // Returns true if this node's shutdown attribute is set in the committed CIB. Joining as a new incarnation clears
+    // the attribute, so the daemon must set it after it has joined.
     private static bool IsShutdownRequested(ReplicaView view) => view.Cib.Status.Find(view.Self) is { } state
         && state.Attributes.SelectMany(set => set.Values).Any(pair => pair.Name == Attribute && pair.Value is not (null or "0"));
 

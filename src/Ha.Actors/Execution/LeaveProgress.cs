@@ -5,14 +5,13 @@ namespace Ha.Actors.Execution;
 
 /// <summary>Tracks a node's shutdown: the request, the proposal that is in flight, and whether the node may still start
 /// operations.</summary>
-/// <param name="order">The shutdown request.</param>
 internal sealed class LeaveProgress(LeaveRequest order)
 {
     private TimeSpan _busyAt = order.At;
     private bool _isProposing;
 
     /// <summary>True if the node must not start any operation, even a committed one. Either the daemon is restarting,
-    /// or the node has reported that it runs no resources.</summary>
+    /// or the node has proposed <c>LeaveNode</c>, which declares that it runs no resources.</summary>
     public bool IsClosed { get; private set; } = order.KeepsResources;
 
     /// <summary>True once the shutdown has finished and the daemon may exit.</summary>
@@ -23,8 +22,8 @@ internal sealed class LeaveProgress(LeaveRequest order)
     {
         if (!IsOver && IsClosed && !order.KeepsResources && !situation.View.IsActive)
         {
-            // The leave may have been committed, and the other nodes may be continuing without this node's vote. Exit,
-            // so that this daemon cannot form another epoch.
+            // The LeaveNode change may have been committed, and the other nodes may be continuing without this node's
+            // vote. Exit, so that this daemon cannot form another epoch.
             IsOver = true;
             return new LeaveStep.End(IsClean: true, "");
         }
@@ -39,7 +38,7 @@ internal sealed class LeaveProgress(LeaveRequest order)
             _busyAt = situation.Now;
         }
 
-        // After reporting that it runs no resources, the node repeats that report until it is committed or definitely
+        // Once the node has proposed LeaveNode, it repeats the proposal until the change is committed or definitely
         // fails.
         var step = IsClosed && !order.KeepsResources
             ? new LeaveStep.ProposeLeave()
@@ -50,8 +49,8 @@ internal sealed class LeaveProgress(LeaveRequest order)
         return step;
     }
 
-    /// <summary>Records the outcome of a proposal.</summary>
-    /// <returns>True if the node's leave was committed, which finishes the shutdown.</returns>
+    /// <summary>Records the outcome of a shutdown proposal.</summary>
+    /// <returns>True if the node's <c>LeaveNode</c> change was committed, which finishes the shutdown.</returns>
     public bool OnAnswer(bool wasGone, ChangeOutcome outcome)
     {
         _isProposing = false;

@@ -85,9 +85,9 @@ public static class LocalStopRules
             })
             .ToValueList();
 
-    /// <summary>Returns true for a resource that keeps running without quorum because running it twice loses no data: a
-    /// virtual router of class free, unless it is configured otherwise. It is still stopped when all resources must
-    /// stop.</summary>
+    /// <summary>Returns true for a resource that keeps running without quorum, because running it twice loses no data.
+    /// That is a virtual router of class <c>free</c> whose <c>without_quorum</c> parameter is <c>keep</c> (the
+    /// default). Even such a resource is stopped when all resources must stop.</summary>
     private static bool RunsWithoutQuorum(Cib alone, AgentName? agent, ValueMap<string> parameters) =>
         agent is { Class: "ha", Type: "virtual-router" }
         && (parameters.GetValueOrDefault("class") ?? "free") is "free" or ""

@@ -9,7 +9,8 @@ namespace Ha.Actors.Execution;
 /// <see cref="ExecutorMessage.Due"/>.</param>
 internal sealed class RecurringOperations(ITimerScheduler timers)
 {
-    // How long a new monitor yields to another operation. By then, that operation's agent has its process and cgroup.
+    // How long the first run of a new monitor is delayed when a more urgent operation begins at the same time. After
+    // this time, that operation's agent has its process and cgroup.
     private static readonly TimeSpan s_headStart = TimeSpan.FromMilliseconds(10);
 
     private readonly Dictionary<string, Recurring> _byKey = new(StringComparer.Ordinal);
@@ -79,6 +80,7 @@ internal sealed class Recurring(OperationIntent intent)
 
     public HistoryEntry? Last { get; set; }
 
-    /// <summary>True if an event occurred while the monitor was running, so it must run again immediately.</summary>
+    /// <summary>True if an immediate check was requested while the monitor was running. Its result may then be stale,
+    /// so it must run again at once.</summary>
     public bool IsOutdated { get; set; }
 }

@@ -50,20 +50,20 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly string _self = ports.Config.Self;
     private readonly string _incarnation = ports.Config.Incarnation;
-    /// <summary>The fencing in progress, by target. Invariant: there is at most one job per target.</summary>
+    /// <summary>The fencing in progress, by target node. Invariant: there is at most one job per target.</summary>
     private readonly Dictionary<string, Work> _work = new(StringComparer.Ordinal);
 
     // The targets for which a fence agent is running, including agents of canceled requests. Invariant: at most one
     // agent runs per target.
     private readonly HashSet<string> _busy = new(StringComparer.Ordinal);
 
-    // The requests that were canceled or reassigned while their agent was running, by target. If such a request returns
-    // to this node, the agent's success counts.
+    // The requests that were canceled or reassigned while their fence agent was running, by target. If the agent
+    // succeeds and the request is later assigned to this node again, that success is used.
     private readonly Dictionary<string, Work> _dropped = new(StringComparer.Ordinal);
 
     // The results that are not in the log yet, by request ID. Invariant: a request listed here is not executed again.
     private readonly Dictionary<string, CibChange.RecordFencing> _finished = new(StringComparer.Ordinal);
-    /// <summary>The IDs of requests whose result has been proposed and awaits an answer.</summary>
+    /// <summary>The IDs of the fencing requests whose result has been proposed and has no outcome yet.</summary>
     private readonly HashSet<string> _proposed = new(StringComparer.Ordinal);
     private Absences _absences = Absences.None;
     /// <summary>The nodes that must be fenced before an epoch can form, and whose fencing has not started.</summary>
@@ -133,8 +133,9 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
         }
     }
 
-    // Keeps the success of a request that was reassigned while its agent ran, in case it returns to this node. The
-    // result is still valid then, because a rejoin of the target would have canceled the request.
+    // Keeps the successful result of a request that was reassigned while its agent ran, in case the request is assigned
+    // to this node again. The result is still valid then, because a rejoin of the target would have canceled the
+    // request.
     private void KeepLateResult(Ended ended)
     {
         if (_dropped.Remove(ended.Target, out var dropped) && dropped.Id == ended.Id && ended.Result.Succeeded
@@ -214,8 +215,8 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
             && record.Executor == _self && record.Target != _self && !_work.ContainsKey(record.Target)
             && !_busy.Contains(record.Target)).ToList())
         {
-            // The target has rejoined since the request. Wait for its report, which cancels the request if it comes
-            // from a new incarnation.
+            // The target has rejoined since the request. Wait for its ReportNode change, which cancels the request if
+            // it comes from a new incarnation.
             if (FencingFacts.ReportDueIn(view.Cib, record, Now) is { } wait)
             {
                 After(wait, new ReportWaitOver(record.Target));
@@ -235,9 +236,9 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
         }
     }
 
-    // Returns true, once, if a pending request names this node as both target and executor, which happens when no other
-    // node can fence it. The request may be from any epoch: if it is still pending after this incarnation has joined,
-    // it applies to this incarnation.
+    // Returns true if a pending request names this node as both target and executor, which happens when no other node
+    // can fence it. Returns true only once. The request may be from any epoch: if it is still pending after this
+    // incarnation has joined, it applies to this incarnation.
     private bool MustFenceSelf(Cib cib)
     {
         var isLeft = !_hasSelfRequest && cib.Status.Find(_self) is { } state
@@ -284,8 +285,8 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
     private FencingProgress Plan(Cib cib, string target, string action) =>
         FencingMachine.Plan(cib.Configuration, target, action, FencingFacts.ForbiddenDevices(cib, _self, Now));
 
-    // Plans the fencing that an epoch needs, without watchdog devices. Each side of a partition would assume that the
-    // other had lost quorum and reset itself, so watchdogs count only within an active epoch.
+    // Returns the steps for fencing that must precede a new epoch. Watchdog devices are excluded, because each side of
+    // a partition would assume that the other had lost quorum and reset itself.
     private FencingProgress PlanForEpoch(Cib cib, string target) => FencingMachine.Plan(
         cib.Configuration, target, "reboot", FencingFacts.ForbiddenDevices(cib, _self, Now).AddRange(
             FencingDevices.Attempts(cib.Configuration, target).SelectMany(devices => devices)

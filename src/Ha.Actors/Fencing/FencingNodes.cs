@@ -6,19 +6,21 @@ using Ha.Resources.Fencing;
 namespace Ha.Actors.Fencing;
 
 /// <summary>Chooses the node that executes a fencing request, and the backoff after failures. Any member may use any
-/// device unless a constraint bans it, so another member may reach a device that one cannot. Pure functions.</summary>
+/// device unless a constraint bans it. A failed request is therefore retried on another member, which may be able to
+/// reach the device. Pure functions.</summary>
 public static class FencingNodes
 {
-    /// <summary>The backoff after all eligible nodes have failed once. It doubles with each round, up to
-    /// <see cref="MaxRetry"/>.</summary>
+    /// <summary>The backoff after the first round, in which every eligible node has tried and failed to fence the
+    /// target. It doubles with each further round, up to <see cref="MaxRetry"/>.</summary>
     public static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(2);
 
     /// <summary>The maximum backoff between two rounds of attempts.</summary>
     public static readonly TimeSpan MaxRetry = TimeSpan.FromSeconds(60);
 
-    /// <summary>Returns the node that should fence the target. It prefers the fewest recent failures, then a node that
-    /// monitors a suitable device, then the node that last fenced with such a device, then the coordinator. A target
-    /// with no peers gets its own request, which makes it stop all resources and restart.</summary>
+    /// <summary>Returns the node that should fence the target. Nodes with the fewest recent fencing failures come
+    /// first. Ties go to a node that monitors a suitable device, then to the node that last used such a device, then to
+    /// the coordinator. If the target is the only member, it is assigned its own request, which makes it stop all
+    /// resources and restart.</summary>
     /// <param name="cib">The committed state.</param>
     /// <param name="target">The node to fence.</param>
     /// <param name="self">The name of the coordinator.</param>
@@ -81,8 +83,8 @@ public static class FencingNodes
             .TakeWhile(record => record.State == FencingState.Failed),
     ];
 
-    // Returns the members, other than the target, that may use all devices of some level. If there are none, returns
-    // all members other than the target.
+    // Returns the members, other than the target, that may use all devices of at least one fencing level. If there are
+    // none, returns all members other than the target.
     private static List<string> EligibleExecutors(Cib cib, string target, long now)
     {
         var members = cib.Status.Nodes

@@ -7,17 +7,19 @@ using Ha.Resources.Watchdog;
 
 namespace Ha.Actors.Fencing;
 
-/// <summary>The watchdog of a node, as its actors use it.</summary>
+/// <summary>A node's watchdog and the services that <see cref="WatchdogActor"/> needs to operate it.</summary>
 /// <param name="Keeper">Feeds the watchdog.</param>
-/// <param name="Record">Stores the watchdog promise for the next incarnation of the daemon.</param>
+/// <param name="Record">Stores the watchdog promise, the time within which this host resets after losing quorum
+/// contact, for the next incarnation of the daemon.</param>
 /// <param name="RunsSomething">Returns true if any cluster resource may be running on this host.</param>
 public sealed record NodeWatchdog(WatchdogFeeder Keeper, IWatchdogRecord Record, Func<Cib, bool> RunsSomething)
 {
-    /// <summary>Opens the watchdog, which restarts its countdown. If that would break a promise of the previous
-    /// incarnation, the watchdog is opened only when it is first fed.</summary>
+    /// <summary>Opens the watchdog device, which restarts its countdown. If that would delay the reset beyond the time
+    /// that the previous incarnation promised its peers, the device is opened only when it is first fed.</summary>
     /// <param name="open">Opens the device and returns it with its actual timeout.</param>
     /// <param name="timeout">The timeout to assume before the device is opened.</param>
-    /// <param name="record">The promise that the previous incarnation stored.</param>
+    /// <param name="record">The watchdog promise that the previous incarnation stored; see
+    /// <see cref="WatchdogActor"/>.</param>
     /// <param name="runsSomething">Returns true if any cluster resource may be running on this host.</param>
     public static NodeWatchdog Open(
         Func<(IWatchdog Device, TimeSpan Timeout)> open, TimeSpan timeout, IWatchdogRecord record,
@@ -56,11 +58,12 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly string _self = ports.Config.Self;
 
-    // The promises that were proposed and may still be committed. Invariant: a promise is added here before it is
-    // proposed.
+    // The watchdog promises (maximum times to reset) that were proposed and may still be committed. Invariant: a value
+    // is added here before it is proposed.
     private readonly List<TimeSpan> _proposed = [];
     private ReplicaView? _view;
-    /// <summary>The promise of the previous incarnation. It stays in force until this incarnation has joined.</summary>
+    /// <summary>The watchdog promise (maximum time to reset) of the previous incarnation, or null. It stays in force
+    /// until this incarnation has joined.</summary>
     private TimeSpan? _inherited;
     /// <summary>The send time of the latest heartbeat that a quorum acknowledged. Invariant: it never
     /// decreases.</summary>
@@ -143,14 +146,14 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
         _proposed.RemoveAll(promise => promise == Promised);
         if (_inherited is not null && HasJoined)
         {
-            // This incarnation's report has removed the previous incarnation's promise from the CIB.
+            // Joining as a new incarnation has removed the previous incarnation's watchdog promise from the CIB.
             _inherited = null;
             SavePromise();
         }
     }
 
-    /// <summary>Feeds the watchdog if that is allowed, sends a heartbeat and updates the promise. Runs at least once
-    /// per second.</summary>
+    /// <summary>Feeds the watchdog if that is allowed, sends a heartbeat and updates the watchdog promise in the CIB.
+    /// Runs at least once per second.</summary>
     private void Tick()
     {
         var promise = InForce();
@@ -177,8 +180,8 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
         Timers.After("round", new TickDue(), Interval);
     }
 
-    // Returns true if resources may be running. With a promise in force, that includes resources that could start at
-    // any moment, because the executor may still be processing an intent.
+    // Returns true if resources may be running on this host. While a watchdog promise is in force, that includes
+    // resources that could start at any moment, because the executor may still be processing an intent.
     private bool MayRun(TimeSpan? promise) => _view is not { } view
         ? promise is not null
         : (watchdog.RunsSomething(view.Cib)
@@ -224,15 +227,16 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
         }
     }
 
-    // Returns the shortest promise that other nodes may rely on, or null if there is none.
+    // Returns the shortest time to reset that this host has promised and that other nodes may rely on, or null if there
+    // is none.
     private TimeSpan? InForce()
     {
         var known = ((TimeSpan?[])[_inherited, Promised]).OfType<TimeSpan>().Concat(_proposed).ToList();
         return known.Count == 0 ? null : known.Min();
     }
 
-    // Proposes the promise while heartbeats are acknowledged in time, and withdraws it otherwise. If changes commit but
-    // heartbeats are not acknowledged, the peers may run a release that does not support them.
+    // Proposes the watchdog promise while heartbeats are acknowledged in time, and withdraws it otherwise. If changes
+    // commit but heartbeats are not acknowledged, the peers may run a release that does not support heartbeats.
     private void UpdatePromise(TimeSpan? wanted)
     {
         if (!HasJoined || _isProposing)
@@ -267,8 +271,8 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
             s_changeDeadline));
     }
 
-    // Stores the promise and the last contact time for the next incarnation. This must succeed before a promise is
-    // proposed.
+    // Stores the watchdog promise and the last quorum contact time for the next incarnation. This must succeed before a
+    // watchdog promise is proposed.
     private bool SavePromise() => watchdog.Record.Write(InForce() is { } promise && _lastContactAt is { } at
         ? new SavedWatchdogState(promise, Context.Now - at) : null);
 

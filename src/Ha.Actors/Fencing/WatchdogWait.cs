@@ -4,8 +4,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Fencing;
 
-/// <summary>Tracks since when each node has been outside the active epoch. Such a node has had no quorum contact since
-/// that time. If this node skipped log entries, for example with a snapshot, the times are reset.</summary>
+/// <summary>Tracks when each absent node dropped out of the active epoch. Such a node has had no quorum contact since
+/// then. If the local node skips log entries, for example by installing a snapshot, the times are reset.</summary>
 /// <param name="Commit">The index of the last entry processed.</param>
 /// <param name="Since">For each absent node, the time when it was first seen outside an active epoch, on the actors'
 /// monotonic clock.</param>
@@ -57,9 +57,9 @@ public abstract record WatchdogNext
     public sealed record Never(string Why) : WatchdogNext;
 }
 
-/// <summary>Decides when a failed node counts as fenced by its own watchdog. The node must have published a promise
-/// before it failed, and the full time must have passed since its last possible quorum contact. Pure
-/// functions.</summary>
+/// <summary>Decides when a failed node counts as fenced by its own watchdog. Before it failed, the node must have
+/// published a watchdog promise: the time within which it resets after losing quorum contact. That time, and at least
+/// fencing-watchdog-timeout, must have passed since its last possible contact. Pure functions.</summary>
 public static class WatchdogWait
 {
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromSeconds(1);

@@ -3,8 +3,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Messaging;
 
-/// <summary>Corosync's running configuration. Corosync reloads its file on <c>corosync-cfgtool -R</c>, so this is read
-/// again at each membership change and periodically.</summary>
+/// <summary>Corosync's running configuration. Corosync reloads its file on <c>corosync-cfgtool -R</c>, so the daemon
+/// reads the configuration again at each membership change and periodically.</summary>
 /// <param name="Nodes">The node list, sorted by ID.</param>
 /// <param name="IsTwoNode">True if <c>two_node</c> is set, so one of two nodes keeps quorum.</param>
 /// <param name="IsEncrypted">True if ring traffic is encrypted.</param>

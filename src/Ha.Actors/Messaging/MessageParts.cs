@@ -39,8 +39,9 @@ public static class MessageParts
         }
     }
 
-    /// <summary>Returns true if the sender hinted that another message follows immediately. The hint is message number
-    /// 0 on a single-part message, whose number no release uses otherwise.</summary>
+    /// <summary>Returns true if the sender marked this part to show that another message follows immediately. The
+    /// marker is message number 0 on a single-part message. It is safe across versions, because no release reads the
+    /// number of a single-part message for anything else.</summary>
     public static bool IsFollowed(ReadOnlySpan<byte> part) =>
         part.Length >= HeaderBytes && BinaryPrimitives.ReadUInt32BigEndian(part[2..]) == 0;
 }
@@ -51,7 +52,8 @@ public sealed class PartCollector
 {
     private readonly SortedDictionary<LinkMember, Unfinished> _unfinished = [];
 
-    /// <summary>Validates and adds a part, which any process in the group may have sent.</summary>
+    /// <summary>Validates and adds a part. The part is untrusted, because any process in the group can send
+    /// one.</summary>
     /// <param name="sender">The sender, as the engine reports it.</param>
     /// <param name="part">The part, with its header.</param>
     /// <param name="message">The complete message if this was its last part; otherwise null.</param>

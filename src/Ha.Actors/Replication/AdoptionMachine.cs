@@ -29,8 +29,8 @@ internal static class AdoptionMachine
     /// formation restarts.</summary>
     private const int TimeoutFactor = 3;
 
-    /// <summary>Chooses the base from the closed set of promises and enters the adopting phase. The node that holds the
-    /// base sends it.</summary>
+    /// <summary>Chooses the base log from the final set of promises, which the proposer listed in its <c>Close</c>
+    /// message, and enters the adopting phase. The node that holds the base sends it to the others.</summary>
     public static ReplicaState Begin(StepContext step, ReplicaState state, ReplicaPhase.Promising promising)
     {
         Must.Hold(promising.Promises.ContainsKey(state.Local!.Value.NodeId));
@@ -70,7 +70,8 @@ internal static class AdoptionMachine
         }
 
         var soFar = adopting.Received ?? new TransferProgress(message.After, message.SnapshotHash, [], []);
-        // Keep a snapshot chunk only if it continues at the expected offset. The last message reveals any gap.
+        // Keep a snapshot chunk only if it continues at the expected offset. A gap is detected at the last message,
+        // which carries the total size.
         soFar = soFar with
         {
             SnapshotParts = message.SnapshotPart.IsEmpty || message.SnapshotBytes != soFar.SnapshotBytes
@@ -87,7 +88,7 @@ internal static class AdoptionMachine
     /// <summary>Announces the adoption to the other members once the base is on disk.</summary>
     public static ReplicaState OnBaseSaved(StepContext step, ReplicaState state, StoreWrite.AdoptBase saved)
     {
-        // A node that lost its log holds a complete one again, so its vote counts from here on.
+        // If this node had lost its log, it now holds a complete one again, so its vote counts from here on.
         if (state.Log.Meta.LogEpoch == saved.Epoch)
         {
             state = state with { Disk = DiskState.Sound };
@@ -174,8 +175,8 @@ internal static class AdoptionMachine
         return Adopt(step, state, adopting, received.After, snapshot, entries);
     }
 
-    /// <summary>Discards an unusable transfer. No request is sent: the base is transferred again in the next
-    /// formation.</summary>
+    /// <summary>Discards an unusable transfer of the base log. No retransmission is requested: the base is transferred
+    /// again in the next formation.</summary>
     private static ReplicaState DiscardTransfer(
         StepContext step, ReplicaState state, ReplicaPhase.Adopting adopting, string reason)
     {
@@ -292,8 +293,8 @@ internal static class AdoptionMachine
             IsLast: true));
     }
 
-    // Returns an index up to which a member's log is known to match this log: the member's last index if the hashes
-    // match there, and otherwise its commit index, because every base contains all committed entries.
+    // Returns an index up to which a member's log is known to match this log. That is the member's last index if the
+    // hashes match there. Otherwise it is the member's commit index, because every base contains all committed entries.
     private static long CommonIndex(ReplicaLog log, LogPosition position) =>
         log.HashAt(position.Index)?.Hex == position.Hash ? position.Index : Math.Min(position.Commit, log.LastIndex);
 

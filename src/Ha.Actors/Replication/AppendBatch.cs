@@ -1,13 +1,14 @@
 namespace Ha.Actors.Replication;
 
-/// <summary>Briefly delays outgoing entries on a leader that is also the coordinator, so that an operation result and
-/// the intents that follow from it are sent together. Each member then needs one disk write instead of two consecutive
-/// ones. No message is dropped or reordered, so the protocol sees only a slow link.</summary>
-/// <param name="send">Passes a message to the link. The flag is true if another entry follows immediately.</param>
+/// <summary>Briefly delays outgoing log entries on a leader that is also the coordinator, so that an operation result
+/// and the intents that follow from it are sent together. Each member then needs one disk write instead of two. No
+/// message is dropped or reordered, so the effect is the same as that of a slow network.</summary>
+/// <param name="send">Passes a message to the cluster link. The flag is true if another entry follows
+/// immediately.</param>
 public sealed class AppendBatch(Action<ClusterMessage, bool> send)
 {
-    /// <summary>The maximum time that entries are held back. If planning takes longer, the first disk write can run in
-    /// parallel at no cost.</summary>
+    /// <summary>The maximum time that log entries are delayed. If planning takes longer, it is faster to send them, so
+    /// that their disk write runs in parallel with the planning.</summary>
     public static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(8);
 
     private readonly Queue<ClusterMessage> _held = new();

@@ -40,8 +40,8 @@ internal static class ClientProposals
         return true;
     }
 
-    // Fails a proposal that is restricted to an epoch that has ended and that is not in the log. Such a change can
-    // never be committed. Returns true if the proposal was answered.
+    // Fails a proposal whose OnlyInEpoch has ended, unless the proposal is already in the log. Such a change can never
+    // be committed. Returns true if the proposal was failed.
     public static bool TryFailStale(StepContext step, ReplicaState state, WaitingProposal waiting)
     {
         if (waiting.OnlyInEpoch == 0 || state.Log.Requests.ContainsKey(waiting.RequestId)

@@ -2,15 +2,15 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
 
-/// <summary>The cluster's clock. Each epoch's first entry carries it on from the previous epoch, so it does not depend
-/// on any host's wall clock after the first.</summary>
+/// <summary>The cluster-wide clock. The first entry of each epoch carries the time over from the previous epoch. A
+/// host's wall clock is read only when no member has the cluster time, as after a full cluster restart.</summary>
 internal static class ClusterClock
 {
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
 
-    // Returns the offset of the cluster clock after an epoch starts. The start entry has only whole seconds, so a node
-    // whose clock is within a second of it keeps its own offset. Otherwise rounding errors would add up to half an hour
-    // over thousands of epochs.
+    // Returns the offset from the local monotonic clock to the cluster clock after an epoch starts. The StartEpoch
+    // entry has only whole seconds, so a node that is within a second of it keeps its own offset. Otherwise rounding
+    // errors would add up to half an hour over thousands of epochs.
     public static TimeSpan ClockAfter(StepContext step, ReplicaState state, CibChange.StartEpoch start)
     {
         var named = MiddleOf(start.At) - step.Now;
@@ -21,9 +21,9 @@ internal static class ClusterClock
     /// whole seconds.</summary>
     public static TimeSpan MiddleOf(long second) => TimeSpan.FromSeconds(second) + (s_second / 2);
 
-    // Returns the cluster time for a new epoch. The clock continues from the previous epoch. After a full cluster
-    // restart it is this host's wall clock, but never earlier than the membership times in the log. A wrong or jumping
-    // wall clock therefore expires nothing and causes no fencing.
+    // Returns the cluster time for a new epoch, in Unix seconds. The clock continues from the previous epoch. After a
+    // full cluster restart it is this host's wall clock, but never earlier than the membership times in the log. A
+    // wrong or jumping wall clock therefore expires nothing and causes no fencing.
     public static long ClockOf(StepContext step, ReplicaState state)
     {
         if (state.Clock is { } clock)

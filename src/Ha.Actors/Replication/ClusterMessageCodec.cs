@@ -11,7 +11,8 @@ namespace Ha.Actors.Replication;
 /// all input is validated.</summary>
 public static class ClusterMessageCodec
 {
-    /// <summary>The maximum size of a message in bytes. Larger messages would delay the engine's token.</summary>
+    /// <summary>The maximum size of a message in bytes. A larger message would delay corosync's token, and with it
+    /// failure detection.</summary>
     public const int MaxBytes = 12 * 1024 * 1024;
 
     private const uint Magic = 0x48614331; // HaC1

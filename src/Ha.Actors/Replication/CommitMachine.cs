@@ -77,8 +77,8 @@ internal static class CommitMachine
     public static ReplicaState OnAppend(
         StepContext step, ReplicaState state, ClusterMessage.Append message, bool isFollowed)
     {
-        // An entry shows that the leader has started the epoch. A node that does not have the base yet cannot append it
-        // and must join a later epoch.
+        // An Append message shows that the leader has started the epoch. A node that does not have the base log yet
+        // cannot append the entry and must join a later epoch.
         var ready = state.Phase is ReplicaPhase.Adopting adopting
             && adopting.View.Key == message.View && adopting.Epoch == message.Epoch
                 ? adopting is { HasAdopted: true, HasMissed: false }
@@ -126,7 +126,7 @@ internal static class CommitMachine
     }
 
     /// <summary>Returns true if this node is the coordinator and <paramref name="index"/> directly follows the commit
-    /// index, so the coordinator can plan ahead for that entry.</summary>
+    /// index. The coordinator can then run the scheduler for that entry before it is committed.</summary>
     private static bool CanPlanAhead(StepContext step, ReplicaState state, long index) =>
         state.Log.CommitIndex == index - 1
         && ((ReplicaPhase.Working)state.Phase).Start?.Coordinator == step.Config.Self;
@@ -276,8 +276,8 @@ internal static class CommitMachine
     private static ReplicaState Persist(StepContext step, ReplicaState state) =>
         state.IsAppending || state.Phase is not ReplicaPhase.Working ? state : Flush(step, state);
 
-    /// <summary>Starts writing all entries that are only in memory. Also called before a promise, which must not report
-    /// entries that a crash could lose.</summary>
+    /// <summary>Starts writing all entries that are only in memory. It is also called before this node promises an
+    /// epoch, because the promise must not report entries that a crash could lose.</summary>
     public static ReplicaState Flush(StepContext step, ReplicaState state)
     {
         if (state.Log.IssuedIndex >= state.Log.LastIndex)
@@ -426,8 +426,8 @@ internal static class CommitMachine
         return FormationMachine.Gather(step, next, working.View);
     }
 
-    // Chooses the coordinator: the node that has been a member the longest according to the base, with ties going to
-    // the lowest node ID.
+    // Chooses the coordinator: the node that has been a member the longest according to the adopted log. Ties go to the
+    // lowest node ID.
     private static uint CoordinatorOf(ReplicaState state, ReplicaPhase.Working working)
     {
         var status = BaseState(state).Status;

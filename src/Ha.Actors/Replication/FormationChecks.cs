@@ -3,7 +3,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
 
-/// <summary>The predicates and message constructors of <see cref="FormationMachine"/>.</summary>
+/// <summary>Helper predicates and message builders for <see cref="FormationMachine"/>, the protocol that creates an
+/// epoch.</summary>
 internal static class FormationChecks
 {
     public static ClusterMessage.Close CloseOf(ReplicaPhase.Promising promising) => new(

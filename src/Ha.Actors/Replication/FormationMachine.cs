@@ -37,8 +37,8 @@ internal static class FormationMachine
 {
     private const int MaxAttempts = 3;
 
-    /// <summary>Starts a formation: leaves the current epoch, sends this node's status and waits for the statuses of
-    /// the other members.</summary>
+    /// <summary>Starts a formation: leaves the current epoch, sends this node's <c>Status</c> message and waits for
+    /// those of the other members.</summary>
     /// <remarks>Each status counts for one formation only. A status that was used for an earlier epoch in the same view
     /// is out of date.</remarks>
     public static ReplicaState Gather(StepContext step, ReplicaState state, LinkView view)
@@ -58,8 +58,8 @@ internal static class FormationMachine
         };
     }
 
-    /// <summary>Records a member's status. During the status exchange this may lead to a proposal; later it is a
-    /// request for a new epoch.</summary>
+    /// <summary>Records a member's <c>Status</c> message. While statuses are being collected, it may lead to an epoch
+    /// proposal. In a later phase, it counts as a request for a new epoch.</summary>
     public static ReplicaState OnStatus(
         StepContext step, ReplicaState before, uint sender, ClusterMessage.Status message)
     {
@@ -77,7 +77,7 @@ internal static class FormationMachine
 
         if (message.View != view.Key)
         {
-            // The sender's engine is ahead of or behind the local one. The status is kept and counts if this node
+            // The sender is in an earlier or later view than this node. The status is kept, and counts if this node
             // reaches the same view.
             return state;
         }
@@ -211,8 +211,8 @@ internal static class FormationMachine
         return state;
     }
 
-    /// <summary>Records a promise made to this node's proposer. The proposer closes the set once all participants have
-    /// promised.</summary>
+    /// <summary>Records a member's promise for the same epoch and proposer as this node's own promise. Once all
+    /// participants have promised, the proposer sends the final list in a <c>Close</c> message.</summary>
     public static ReplicaState OnPromise(
         StepContext step, ReplicaState state, uint sender, ClusterMessage.Promise message)
     {
@@ -275,8 +275,8 @@ internal static class FormationMachine
             return state;
         }
 
-        // The listed promise must come from this incarnation and describe the current log, because the base and the
-        // transfer are computed from it.
+        // The proposer's list must contain a promise from this incarnation that describes the current log, because the
+        // base and the transfer are computed from that promise.
         if (!message.Promises.Any(promise => promise.Node == state.Local!.Value.NodeId
             && promise.Incarnation == step.Config.Incarnation && promise.Log.Hash == state.Log.LastHash.Hex))
         {
@@ -300,8 +300,8 @@ internal static class FormationMachine
         return AdoptionMachine.Begin(step, state, promising);
     }
 
-    /// <summary>Handles the timeouts of a formation: resends the status, closes without slow participants, or starts
-    /// over.</summary>
+    /// <summary>Handles the timeouts of a formation. Depending on the phase, it resends this node's status, sends
+    /// <c>Close</c> without the slow participants, or restarts the formation.</summary>
     public static ReplicaState OnTime(StepContext step, ReplicaState state)
     {
         switch (state.Phase)
@@ -330,8 +330,8 @@ internal static class FormationMachine
         }
     }
 
-    // Proposes an epoch once all expected statuses have arrived or the wait has timed out, the votes suffice, and it is
-    // this node's turn. Without enough votes, requests fencing where that would help.
+    // Proposes an epoch if three conditions hold: all expected statuses have arrived or the wait has timed out, the
+    // votes suffice, and it is this node's turn to propose. Without enough votes, requests fencing if that would help.
     private static ReplicaState Decide(StepContext step, ReplicaState state)
     {
         if (state.Phase is not ReplicaPhase.Gathering gathering || state.Disk == DiskState.Failed
@@ -457,9 +457,9 @@ internal static class FormationMachine
     private static ReplicaState Blocked(ReplicaState state, ReplicaPhase.Gathering gathering, string obstacle) =>
         gathering.Obstacle == obstacle ? state : state with { Phase = gathering with { Obstacle = obstacle } };
 
-    // Starts a new formation at a member's request, with a rate limit per member. A member that missed something needs
-    // only a few new epochs. One that keeps asking fits into none and would keep the others from working, so it is
-    // ignored for a while and retries later.
+    // Starts a new formation at a member's request, with a rate limit per member. A member that missed a message needs
+    // only a few new epochs. A member that keeps asking is unable to join any epoch and would keep the others from
+    // working, so it is ignored for a while and retries later.
     private static ReplicaState OnEpochRequest(
         StepContext step, ReplicaState state, LinkView view, uint sender, ClusterMessage.Status message)
     {

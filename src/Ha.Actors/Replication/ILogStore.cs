@@ -107,8 +107,9 @@ public interface ILogStore
     /// <summary>Replaces the metadata.</summary>
     Task SaveMeta(LogMeta meta, CancellationToken cancel);
 
-    /// <summary>In one transaction, moves aside the entries after <paramref name="keepThrough"/>, installs the snapshot
-    /// if there is one, appends the given entries and replaces the metadata.</summary>
+    /// <summary>Installs the base log of a new epoch in one transaction. It moves aside the entries after
+    /// <paramref name="keepThrough"/>, installs the snapshot if there is one, appends the given entries and replaces
+    /// the metadata.</summary>
     Task Adopt(
         long keepThrough, LogSnapshot? snapshot, IReadOnlyList<LogEntry> entries, LogMeta meta,
             CancellationToken cancel);

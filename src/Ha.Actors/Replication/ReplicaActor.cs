@@ -15,12 +15,13 @@ namespace Ha.Actors.Replication;
 /// verified. The contents of a file are unknown after a failed fsync.</para>
 /// <para>Only one reopen runs at a time. A second one could return older disk contents and undo a promise made after
 /// the first.</para>
-/// <para>The link is started only after the first attempt to read the log, so the node never votes without its earlier
-/// promises.</para>
+/// <para>The connection to the engine is opened only after the first attempt to read the log, so the node never votes
+/// without its earlier promises.</para>
 /// <para>Subscribers receive every committed change in log order, except changes that a snapshot replaces. They are
 /// notified before the client gets its answer, so the client can read its own change.</para>
-/// <para>The actor regularly sends an echo through the engine and leaves the epoch if its own messages stop coming
-/// back. A hung corosync reports no error, and the node would otherwise consider itself active indefinitely.</para>
+/// <para>The actor regularly sends itself a message through the engine, and leaves the epoch if its own messages stop
+/// coming back. A hung corosync reports no error, and the node would otherwise consider itself active
+/// indefinitely.</para>
 /// <para>Malformed messages are dropped and counted. They never change the state.</para>
 /// </remarks>
 public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithTimers
@@ -44,10 +45,11 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         new(StringComparer.Ordinal);
     private readonly List<IActorRef> _subscribers = [];
     private readonly List<IActorRef> _planAheadSubscribers = [];
-    /// <summary>Null until the first attempt to open the log has finished.</summary>
+    /// <summary>The state of the replication protocol; null until the first attempt to open the log has
+    /// finished.</summary>
     private ReplicaState? _state;
     private TimeSpan _tickAt;
-    /// <summary>Invariant: at most one write is in progress.</summary>
+    /// <summary>True while a disk write is in progress. Invariant: at most one write runs at a time.</summary>
     private bool _isWriting;
     /// <summary>True from a storage failure until the log has been reopened. Invariant: no write starts while this is
     /// true.</summary>
@@ -57,8 +59,8 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
     private TimeSpan? _refusedSince;
     private bool _hasLoggedDrop;
     private uint _messageNumber;
-    /// <summary>The number of parts sent and not yet delivered back. Invariant: it is between 0 and
-    /// <see cref="SendWindow"/>.</summary>
+    /// <summary>The number of message parts that this node has sent and the engine has not delivered back yet.
+    /// Invariant: it is between 0 and <see cref="SendWindow"/>.</summary>
     private int _inFlight;
     private long _echo;
     private TimeSpan _echoedAt;
@@ -207,8 +209,9 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         }
     }
 
-    // Schedules a reopen unless one is pending. A second, overlapping reopen could return disk contents from before a
-    // promise made after the first. No writes run meanwhile, so the result is still current when it is processed.
+    // Schedules a reopen of the log unless one is pending. A second, overlapping reopen could return outdated disk
+    // contents and undo an epoch promise made after the first. No writes run during a reopen, so its result is still
+    // current when it is processed.
     private void ReopenSoon()
     {
         _writes.Clear();

@@ -117,11 +117,13 @@ public abstract record ReplicaMessage
     }
 
     /// <summary>Reports that the coordinator has proposed everything that follows from a
-    /// <see cref="ReplicaEvent.UncommittedEntry"/> entry, so the held entries can be sent.</summary>
+    /// <see cref="ReplicaEvent.UncommittedEntry"/>. The replica can then send the log entries that it delayed in
+    /// <see cref="AppendBatch"/>.</summary>
     public sealed record Planned : ReplicaMessage;
 
-    /// <summary>Reports that a missing voter is fenced or confirmed off, so an epoch may form without it. A node
-    /// reports itself after stopping all its resources; that counts only while it cannot write its log.</summary>
+    /// <summary>Reports that a missing voter is fenced or confirmed off, so an epoch may form without it. A node also
+    /// sends this with its own name after stopping all its resources. That case is ignored unless the node cannot write
+    /// its log.</summary>
     public sealed record FenceBasisConfirmed(string Node) : ReplicaMessage;
 
     /// <summary>Sends a best-effort direct message to another member's daemon, bypassing the log. The message is
@@ -152,23 +154,24 @@ public abstract record ReplicaEvent
     /// changed or a snapshot was installed.</param>
     public sealed record StateChanged(ReplicaView View, ValueList<CommittedChange> Changes) : ReplicaEvent;
 
-    /// <summary>Announces the entry that directly follows the commit index, before it is committed; it may still be
-    /// lost. Only the epoch's coordinator receives this event. If <c>IsWaitedFor</c> is true, the replica holds the
-    /// entry back briefly and the coordinator must reply with <see cref="ReplicaMessage.Planned"/>.</summary>
+    /// <summary>Announces the log entry that directly follows the commit index, before it is committed. The entry may
+    /// still be lost. Only the epoch's coordinator receives this event. If <c>IsWaitedFor</c> is true, the replica
+    /// briefly delays sending the entry, and the coordinator must reply with
+    /// <see cref="ReplicaMessage.Planned"/>.</summary>
     public sealed record UncommittedEntry(long Index, CibChange Change, bool IsWaitedFor) : ReplicaEvent;
 
     /// <summary>No epoch can form until these nodes are confirmed fenced. The fencer should fence them
     /// immediately.</summary>
     public sealed record NeedsFencing(ReplicaView View, ValueList<string> Nodes) : ReplicaEvent;
 
-    /// <summary>The committed changes that were in the log when the daemon started. Only the node's watcher receives
-    /// this event, once, at startup.</summary>
+    /// <summary>The committed changes that were in the log when the daemon started. Only <c>NodePorts.Watcher</c>
+    /// receives this event, once, at startup.</summary>
     /// <param name="Before">The CIB before these changes.</param>
     /// <param name="View">The state after them.</param>
     /// <param name="Changes">The changes, in order.</param>
     public sealed record LogReplayed(Cib Before, ReplicaView View, ValueList<CommittedChange> Changes) : ReplicaEvent;
 
-    /// <summary>A direct message arrived from another node's daemon. Only the node's watcher receives this
+    /// <summary>A direct message arrived from another node's daemon. Only <c>NodePorts.Watcher</c> receives this
     /// event.</summary>
     public sealed record DirectMessageReceived(string From, ReadOnlyMemory<byte> Content) : ReplicaEvent;
 }

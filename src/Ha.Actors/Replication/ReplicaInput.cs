@@ -15,8 +15,9 @@ public abstract record ReplicaInput
     /// instead.</summary>
     public sealed record Engine(LinkEvent Event) : ReplicaInput;
 
-    /// <summary>A message from a replica, possibly this one. If <c>IsFollowed</c> is true, the entry is written
-    /// together with the next one, or at the next tick.</summary>
+    /// <summary>A message from a replica, possibly this one. <c>IsFollowed</c> is true if the sender will send another
+    /// log entry immediately. An appended entry is then written to disk together with the next one, or at the next
+    /// tick.</summary>
     public sealed record Received(LinkMember Sender, ClusterMessage Message, bool IsFollowed = false) : ReplicaInput;
 
     /// <summary>A local client proposes a change.</summary>
@@ -55,7 +56,8 @@ public abstract record StoreWrite
     {
     }
 
-    /// <summary>Saves the metadata with a new promise. The promise is sent when the write completes.</summary>
+    /// <summary>Saves the log metadata with a newly promised epoch. The <c>Promise</c> message is sent when the write
+    /// completes.</summary>
     public sealed record SavePromise(LogMeta Meta, string View) : StoreWrite;
 
     /// <summary>Saves only the metadata.</summary>
@@ -92,8 +94,9 @@ public abstract record ReplicaEffect
     /// <summary>Notifies subscribers that changes were committed or the epoch state changed.</summary>
     public sealed record PublishState(ValueList<CommittedChange> Changes) : ReplicaEffect;
 
-    /// <summary>Lets the coordinator plan for an entry that is not committed yet. If <c>IsWaitedFor</c> is true, the
-    /// entry is about to be sent and is held back briefly; see <see cref="AppendBatch"/>.</summary>
+    /// <summary>Lets the coordinator run the scheduler for a log entry that is not committed yet. If <c>IsWaitedFor</c>
+    /// is true, sending the entry is delayed briefly until the coordinator has planned; see
+    /// <see cref="AppendBatch"/>.</summary>
     public sealed record PlanAhead(long Index, CibChange Change, bool IsWaitedFor) : ReplicaEffect;
 
     /// <summary>Requests the fencing of nodes without which no epoch can form.</summary>

@@ -25,8 +25,9 @@ namespace Ha.Actors.Replication;
 /// </remarks>
 public sealed record ReplicaLog
 {
-    /// <summary>The number of most recent entries within which a repeated request ID is not appended again. It is a
-    /// fixed count, independent of compaction, so that all members deduplicate alike.</summary>
+    /// <summary>The deduplication window, in log entries: a request ID that is among this many latest entries is not
+    /// appended again. It is a fixed count, independent of compaction, so that all members deduplicate in the same
+    /// way.</summary>
     public const int RequestWindow = 1000;
 
     private static readonly Func<LogEntry, string, string> s_hashAfter = static (entry, before) => HashOf(
@@ -80,7 +81,7 @@ public sealed record ReplicaLog
     /// <summary>The chain hash of the last entry.</summary>
     public LogHash LastHash => Entries.IsEmpty ? SnapshotHash : Entries[^1].Hash;
 
-    /// <summary>The end of the log, as reported in statuses and promises.</summary>
+    /// <summary>The end of the log, as this node reports it in its <c>Status</c> and <c>Promise</c> messages.</summary>
     public LogPosition Position => new(Meta.LogEpoch, LastIndex, LastHash.Hex, CommitIndex);
 
     /// <summary>Rebuilds the log from disk and applies the entries up to the stored commit index. Later entries are

@@ -96,7 +96,7 @@ public static class ReplicaMachine
         Must.Hold(state.Phase is not ReplicaPhase.Working working
             || (working.Epoch == meta.Promised && working.Epoch == meta.LogEpoch));
 
-        // A node whose engine has stopped delivering messages is in no view.
+        // A node whose engine has stopped delivering messages must be in the Unstable phase, which has no view.
         Must.Hold(!state.IsSilent || state.Phase is ReplicaPhase.Unstable);
 
         // A snapshot contains only committed entries, and no write covers an entry that the log does not have.
@@ -104,7 +104,8 @@ public static class ReplicaMachine
         Must.Hold(state.Log.IssuedIndex <= state.Log.LastIndex);
     }
 
-    // A fast path that avoids building the epoch state. Nearly all steps leave an active epoch unchanged.
+    // Returns true if the step certainly left the epoch state unchanged, as nearly all steps do. This fast path avoids
+    // building and comparing two EpochState objects.
     private static bool HasSameEpoch(ReplicaState before, ReplicaState next) =>
         ReferenceEquals(before, next)
         || (before.Phase is ReplicaPhase.Working { Start: { } start } && next.Phase is ReplicaPhase.Working working
@@ -203,8 +204,8 @@ public static class ReplicaMachine
 
     private static ReplicaState OnMessage(StepContext step, ReplicaState state, ReplicaInput.Received received)
     {
-        // Ignore nodes that are not in the local node list. They have no vote, and an epoch that listed one under a
-        // made-up name would be restarted at once by that node.
+        // Ignore nodes that are not in the local node list. They have no vote, and their names are unknown. An epoch
+        // would list such a node under a placeholder name, and the node would immediately request another epoch.
         var sender = received.Sender.NodeId;
         if (!state.HasNode(sender))
         {
@@ -276,7 +277,8 @@ public static class ReplicaMachine
     }
 
     // Merges the committed log in memory with the reopened log on disk. After failed writes, the disk may lack entries
-    // or a whole snapshot, or may still hold an uncommitted suffix that an adopted base should have replaced.
+    // or a whole snapshot. It may also still hold uncommitted entries that the base log of a later epoch should have
+    // replaced.
     private static ReplicaLog Reconcile(StepContext step, ReplicaLog known, ReplicaLog disk)
     {
         if (disk.CommitIndex >= known.CommitIndex

@@ -24,13 +24,13 @@ public sealed record ReplicaConfig(
     /// <summary>The interval, in committed entries, at which all members compare their CIB digests.</summary>
     public int EntriesBetweenDigests { get; init; } = 500;
 
-    /// <summary>How long a member of the view may be silent or unable to write its log before it is fenced, if no epoch
-    /// can form without its vote. Long enough for a daemon restart.</summary>
+    /// <summary>How long a member of the view may be unresponsive or unable to write its log before it is fenced. It
+    /// applies only if no epoch can form without the member's vote. It is long enough for a daemon restart.</summary>
     public TimeSpan SilentMemberTimeout { get; init; } = TimeSpan.FromSeconds(20);
 
-    /// <summary>How long a reachable host may be without a running daemon before it is fenced, if no epoch can form
-    /// without its vote. A restart or upgrade takes two or three seconds. The waiting node keeps its own resources
-    /// running for longer than this.</summary>
+    /// <summary>How long a reachable host may be without a running daemon before it is fenced. It applies only if no
+    /// epoch can form without the host's vote. A restart or upgrade takes two or three seconds. The node that waits
+    /// keeps its own resources running for longer than this.</summary>
     public TimeSpan AbsentDaemonTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How often a node sends an echo to check that its engine still delivers messages.</summary>
@@ -47,8 +47,8 @@ public sealed record ReplicaConfig(
     /// <summary>The time after which a rate-limited member may request one more epoch.</summary>
     public TimeSpan EpochRequestInterval { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>The maximum number of entry or snapshot bytes in one transfer message. Larger messages would delay the
-    /// engine's token.</summary>
+    /// <summary>The maximum number of entry or snapshot bytes in one transfer message. Larger messages would delay
+    /// corosync's token, and with it failure detection.</summary>
     public int ChunkBytes { get; init; } = 48 * 1024;
 }
 
@@ -100,10 +100,11 @@ public abstract record ReplicaPhase
         /// <summary>On the proposer, the higher epoch that it proposed after a refusal; 0 if there is none.</summary>
         public long RetryEpoch { get; init; }
 
-        /// <summary>The number of consecutive proposals from the same proposer that preceded this one.</summary>
+        /// <summary>The number of consecutive epoch proposals from the same proposer that preceded this one.</summary>
         public int Tries { get; init; }
 
-        /// <summary>The latest log epoch known to the nodes that reported <see cref="FenceBasis"/>.</summary>
+        /// <summary>The highest log epoch among the nodes that supplied <see cref="FenceBasis"/>. A node with a later
+        /// log epoch ignores the proposal, because a fenced node may have rejoined since.</summary>
         public long BasisEpoch { get; init; }
     }
 
@@ -220,14 +221,16 @@ public sealed record ReplicaState
     /// <summary>The processes in the group, sorted.</summary>
     public ValueList<LinkMember> Members { get; init; }
 
-    /// <summary>The ring as the process group reports it; null if unknown.</summary>
+    /// <summary>The ID of the engine's current ring (its membership of hosts), as the process group reports it; null if
+    /// unknown.</summary>
     public RingId? Ring { get; init; }
 
     /// <summary>The engine's latest quorum report; null if unknown.</summary>
     public LinkEvent.QuorumChanged? Quorum { get; init; }
 
-    /// <summary>The latest status of each node that no formation has used yet. A status can arrive before the local
-    /// engine reports its view. Invariant: starting a formation empties this map, so a status is not reused.</summary>
+    /// <summary>The latest <c>Status</c> message of each node that no formation has used yet, by node ID. A status can
+    /// arrive before the local engine reports the view that it belongs to. Invariant: starting a formation empties this
+    /// map, so a status is not reused.</summary>
     public ImmutableSortedDictionary<uint, ClusterMessage.Status> PendingStatuses { get; init; } =
         ImmutableSortedDictionary<uint, ClusterMessage.Status>.Empty;
 

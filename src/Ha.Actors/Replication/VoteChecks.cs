@@ -80,9 +80,9 @@ internal static class VoteChecks
         return isConfigured ? total : Voters(state).Values.Sum();
     }
 
-    /// <summary>Returns true if these nodes may form an epoch: they have a majority, or they have exactly half of the
-    /// votes and all other voters are in the fence basis. The fenced nodes may reboot at once, but their half cannot
-    /// form a majority without one of these nodes, so every later epoch includes this one's commits.</summary>
+    /// <summary>Returns true if these nodes may form an epoch. They need a majority, or exactly half of the votes with
+    /// all other voters in the fence basis. Half is safe even if the fenced nodes reboot at once: they cannot form a
+    /// majority without one of these nodes, so every later epoch includes this epoch's commits.</summary>
     public static bool MayForm(ReplicaState state, IReadOnlyCollection<uint> nodes, ValueList<string> fenceBasis)
     {
         var own = Votes(state, nodes);
@@ -99,8 +99,8 @@ internal static class VoteChecks
     public static bool IsHalf(ReplicaState state, int votes) => votes > 0 && votes * 2 >= Total(state);
 
     /// <summary>Returns the nodes that can take part in an epoch, and the learners among them, whose promises do not
-    /// count. A learner has lost its log, or has never been in an epoch while others have; a wiped disk is
-    /// indistinguishable from a new one.</summary>
+    /// count. A learner is a node that has lost its log, or that has never been in an epoch although others have. The
+    /// second case is needed because a wiped disk looks like a new one.</summary>
     public static (List<uint> Able, ValueList<uint> Learners) ClassifyMembers(
         ReplicaState state, ImmutableSortedDictionary<uint, ClusterMessage.Status> statuses)
     {
@@ -114,10 +114,10 @@ internal static class VoteChecks
         return (nodes, learners);
     }
 
-    /// <summary>Returns true if these nodes include every voter and at least one still has its log
-    /// (<paramref name="isKnown"/>). They may then form an epoch even with too many learners, because no absent node
-    /// can hold more. The final check must use the nodes that promised: a node that is present but never promises may
-    /// hold the newest log.</summary>
+    /// <summary>Returns true if these nodes include every voter and <paramref name="isKnown"/> is true, meaning that at
+    /// least one of them still has its log. They may then form an epoch even if too many are learners, because no
+    /// absent node can have a newer log. For the final check, pass the nodes that promised: a node that is present but
+    /// never promises may have the newest log.</summary>
     public static bool HasAllVoters(ReplicaState state, List<uint> nodes, bool isKnown) =>
         isKnown && Missing(state, nodes, []).IsEmpty;
 
@@ -161,8 +161,7 @@ internal static class VoteChecks
     }
 
     /// <summary>Returns the nodes that shut down cleanly and have not returned, according to the whole log including
-    /// uncommitted entries. They run no resources. A node that is joining but has not reported yet is
-    /// excluded.</summary>
+    /// uncommitted entries. They run no resources. A node that is in the middle of joining is excluded.</summary>
     public static IEnumerable<string> CleanlyLeft(ReplicaState state) =>
         CommitMachine.BaseState(state).Status.Nodes
             .Where(node => node is { Expected: "down", IsProcessUp: false, Join: "down" })

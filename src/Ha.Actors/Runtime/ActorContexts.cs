@@ -2,8 +2,8 @@ using Akka.Actor;
 
 namespace Ha.Actors.Runtime;
 
-/// <summary>Clocks and background work for actors. Actors must use only these members, because a simulation replaces
-/// both.</summary>
+/// <summary>Extension members that give actors their clocks and run their background work. Actors must not use other
+/// clocks or start tasks directly, because the simulation could not control those.</summary>
 internal static class ActorContexts
 {
     extension(IActorContext context)

@@ -65,14 +65,14 @@ public sealed class ClockScheduler(Config config, ILoggingAdapter log) : Schedul
     private void Start(TimeSpan delay, TimeSpan? interval, Action callback, ICancelable? cancelable) =>
         new ClockTimer(this, delay, interval, callback).Start(cancelable);
 
-    // A running Timer references its state object, and this object references the Timer. Without that cycle, an
-    // otherwise unreferenced Timer would be garbage collected and never fire.
+    // One scheduled callback. A running Timer references this object as its state, and this object references the
+    // Timer. Without that cycle, an otherwise unreferenced Timer would be garbage collected and never fire.
     private sealed class ClockTimer
     {
         private static readonly TimeSpan s_leastWait = TimeSpan.FromMilliseconds(1);
 
-        // Waits of at least s_longWait are extended by s_allowance. A timer that fires early must be set again, and
-        // each firing wakes three threads.
+        // Waits of at least s_longWait are extended by s_allowance, so that the timer does not fire early. An early
+        // timer must be set again, and each firing wakes three threads.
         private static readonly TimeSpan s_longWait = TimeSpan.FromSeconds(1);
         private static readonly TimeSpan s_allowance = TimeSpan.FromMilliseconds(5);
 

@@ -4,10 +4,10 @@ using Ha.Policy;
 
 namespace Ha.Actors.Transition;
 
-/// <summary>Tracks clone notifications across plans: which pre-notifications were sent and which post-notifications are
-/// outstanding. A plan contains a notification only while it contains the related action, so this state is needed until
-/// the cluster is idle. Only the coordinator holds it, and a new coordinator sends the pre-notifications
-/// again.</summary>
+/// <summary>Tracks clone notifications across scheduler runs: which pre-notifications were sent and which
+/// post-notifications are outstanding. A plan contains a notification only while it contains the related action, so the
+/// plan alone cannot trigger a post-notification. Only the coordinator holds this state, and a new coordinator sends
+/// the pre-notifications again.</summary>
 public sealed record NotifyTracker
 {
     private const string Notify = "notify";
@@ -92,9 +92,9 @@ public sealed record NotifyTracker
         };
     }
 
-    /// <summary>Gives a promote notification the variables of the plan in which the promotion first appeared. Agents
-    /// use them to distinguish recovery in place from a switchover, and later plans no longer contain the
-    /// demote.</summary>
+    /// <summary>Returns a promote notification with the notify variables from the first plan that contained the
+    /// promotion. Later plans no longer contain the demote, which agents need to distinguish recovery in place from a
+    /// switchover. Other actions are returned unchanged.</summary>
     public GraphAction WithOriginalVariables(GraphAction action) =>
         action.Task == Notify && action.Meta.GetValueOrDefault("notify_operation") == "promote"
         && FirstVariables.TryGetValue(Bare(action.ResourceId), out var words)

@@ -69,8 +69,9 @@ public static class TransitionMachine
         return changes.ToValueList();
     }
 
-    // Gives each action a unique number. A post-notification keeps its number from an earlier plan, which this plan may
-    // have reused, and an executor would treat the two operations as one.
+    // Gives each action a unique number for its transition key. A post-notification keeps the number that it had in an
+    // earlier plan, and the current plan may have reused that number. An executor would treat two operations with the
+    // same number as one.
     private static IEnumerable<(GraphAction Action, int Number)> Numbered(List<GraphAction> actions)
     {
         var used = new HashSet<int>();
@@ -85,8 +86,8 @@ public static class TransitionMachine
         cib.Status.Find(action.Node)?.History.Any(history => history.ResourceId == action.ResourceId
             && history.Entries.Any(entry => entry is { Status: OperationStatus.Pending, Interval.Ticks: 0 })) ?? true;
 
-    // Returns the ready actions, including those that wait only for a monitor's cancellation. The cancellation precedes
-    // the intents of the same batch in the log, so they need no separate plan.
+    // Returns the ready actions, including those that wait only for a monitor's cancellation. The cancellation is
+    // appended to the log before the intents of the same batch, so these actions need not wait for another plan.
     private static IEnumerable<GraphAction> Ready(Plan plan, NotifyTracker notifications)
     {
         var first = plan.Graph.Ready(notifications.IsPassed).ToList();

@@ -21,7 +21,8 @@ internal sealed record AlertReply
     /// <summary>A one-line description of the event.</summary>
     public required string Text { get; init; }
 
-    /// <summary>The event's alert agent variables, keyed by name without the CRM_alert_ prefix.</summary>
+    /// <summary>The variables that an alert agent would receive for this event, keyed by name without the CRM_alert_
+    /// prefix.</summary>
     public required IReadOnlyDictionary<string, string> Details { get; init; }
 
     /// <summary>The command that shows details on the event.</summary>

@@ -13,8 +13,8 @@ internal sealed record FailoverReply
 
     public required int Acknowledged { get; init; }
 
-    /// <summary>The number of writes whose outcome the client does not know, for example after a canceled wait for
-    /// standbys.</summary>
+    /// <summary>The number of writes for which the client could not determine whether they were committed, for example
+    /// because the wait for standbys was canceled.</summary>
     public required int Unknown { get; init; }
 
     public required int Failed { get; init; }
@@ -22,7 +22,8 @@ internal sealed record FailoverReply
     /// <summary>The longest time that any single writer went without an acknowledgment.</summary>
     public required double LongestGapMs { get; init; }
 
-    /// <summary>The start of that gap, relative to the start of the test.</summary>
+    /// <summary>When the longest gap (<see cref="LongestGapMs"/>) began, in milliseconds since the start of the
+    /// test.</summary>
     public required double GapBeganMs { get; init; }
 
     /// <summary>The longest time in which no writer received an acknowledgment.</summary>
@@ -32,16 +33,19 @@ internal sealed record FailoverReply
 
     public required int Duplicates { get; init; }
 
+    /// <summary>The number of rows in the test table that no client tried to write.</summary>
     public required int Foreign { get; init; }
 
+    /// <summary>The number of writes that an old primary acknowledged after its timeline had been superseded, which
+    /// indicates split brain.</summary>
     public required int LateTimelines { get; init; }
 
     public required int Reads { get; init; }
 
     public required int BackwardReads { get; init; }
 
-    /// <summary>The number of reads that went backward only because an earlier read had seen unacknowledged rows that a
-    /// failover then discarded.</summary>
+    /// <summary>The number of reads that missed a row that an earlier read had seen, where that row was never
+    /// acknowledged and a failover discarded it. No acknowledged write is lost in this case.</summary>
     public required int EarlyReads { get; init; }
 
     /// <summary>The timelines on which writes were acknowledged. Each promotion adds one.</summary>
@@ -49,7 +53,8 @@ internal sealed record FailoverReply
 
     public required IReadOnlyList<FailoverErrorReply> Errors { get; init; }
 
-    /// <summary>Descriptions of the first few findings of each kind.</summary>
+    /// <summary>Descriptions of the anomalies found, such as lost or duplicated rows. Only the first few of each kind
+    /// are listed.</summary>
     public required IReadOnlyList<string> Findings { get; init; }
 
     /// <summary>The exit code of the --run command, or null if none was given.</summary>

@@ -40,8 +40,8 @@ internal sealed record FenceAttemptReply
 /// <summary>A fence device's settings for one target node.</summary>
 /// <param name="Id">The device ID.</param>
 /// <param name="Agent">The fence agent.</param>
-/// <param name="Plug">The device's name for the node.</param>
-/// <param name="TimeoutSeconds">The reboot timeout, covering all tries.</param>
+/// <param name="Plug">The name by which the device identifies the node, such as a PDU port.</param>
+/// <param name="TimeoutSeconds">The timeout of the fencing action, covering all tries.</param>
 /// <param name="Tries">The maximum number of tries.</param>
 /// <param name="DelaySeconds">The maximum delay before fencing starts.</param>
 internal sealed record FenceDeviceReply(
@@ -138,8 +138,9 @@ internal sealed record FenceProbeReply
 
     public string Plug { get; init; } = "";
 
-    /// <summary>The result: ok, on, off, failed, or unasked if the device is a watchdog or its agent does not support
-    /// the query.</summary>
+    /// <summary>The result: <c>ok</c> (the device responds), <c>on</c> or <c>off</c> (the node's power state),
+    /// <c>failed</c> or <c>unasked</c>. The last means that the device is a watchdog or that its agent does not support
+    /// status queries.</summary>
     public required string State { get; init; }
 
     public required double Ms { get; init; }

@@ -16,7 +16,7 @@ internal sealed record RehearsalReply
 
     public required double SimulatedHours { get; init; }
 
-    /// <summary>The time it takes to detect a node failure.</summary>
+    /// <summary>The time in seconds that the simulated cluster needs to detect a node failure.</summary>
     public required double DetectionTime { get; init; }
 
     public required IReadOnlyList<OutageReply> ByFault { get; init; }
@@ -30,7 +30,8 @@ internal sealed record RehearsalReply
 
     public required IReadOnlyList<AdviceReply> Advice { get; init; }
 
-    /// <summary>Bugs in ha itself that the simulation exposed, by seed. Normally empty.</summary>
+    /// <summary>Bugs in ha itself that the simulation exposed, each with the seed that reproduces it. Normally
+    /// empty.</summary>
     public required IReadOnlyList<string> Problems { get; init; }
 }
 

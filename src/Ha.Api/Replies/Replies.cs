@@ -57,8 +57,8 @@ internal sealed record NodeReply
 {
     public required string Name { get; init; }
 
-    /// <summary>The node's state: online, drained, maintenance, pending, stopping, offline or unclean. It is unseen if
-    /// the responding node has no active epoch and the cluster engine cannot reach the node.</summary>
+    /// <summary>The node's state: online, drained, maintenance, pending, stopping, offline, unclean or unseen. "Unseen"
+    /// means that the responding node has no active epoch and its cluster engine cannot reach this node.</summary>
     public required string State { get; init; }
 
     public required bool Coordinator { get; init; }
@@ -96,7 +96,8 @@ internal sealed record ResourceReply
 
     public required string Failures { get; init; }
 
-    /// <summary>The cause code if the resource is not in its desired state; otherwise empty.</summary>
+    /// <summary>The reason code, as in <c>ha why</c>, if the resource is not in its desired state; otherwise
+    /// empty.</summary>
     public string Cause { get; init; } = "";
 
     public IReadOnlyList<ResourceReply> Members { get; init; } = [];
@@ -116,7 +117,8 @@ internal sealed record WhyReply
 
     public required string Resource { get; init; }
 
-    /// <summary>The past time that is explained; omitted for the current state.</summary>
+    /// <summary>The past time to which the explanation refers (<c>ha why --at</c>); omitted for the current
+    /// state.</summary>
     public string? At { get; init; }
 
     /// <summary>A one-sentence explanation.</summary>
@@ -131,7 +133,8 @@ internal sealed record WhyReply
     /// <summary>The actions planned for the resource, and what they are waiting for.</summary>
     public IReadOnlyList<StepReply> Steps { get; init; } = [];
 
-    /// <summary>The next time a date or time rule changes its result; omitted if none will.</summary>
+    /// <summary>The next time at which one of the resource's time-based rules becomes true or false; omitted if there
+    /// is none.</summary>
     public RuleTurnReply? NextRule { get; init; }
 
     /// <summary>Recent events, oldest first.</summary>
@@ -141,8 +144,11 @@ internal sealed record WhyReply
     public required IReadOnlyList<string> Next { get; init; }
 }
 
-/// <summary>The next change of a time-based rule: when it occurs, the constraint or block containing the rule, and
-/// whether the rule is true afterward.</summary>
+/// <summary>The next time at which a time-based rule becomes true or false.</summary>
+/// <param name="At">The time, in ISO 8601 format (UTC).</param>
+/// <param name="Id">The ID of the constraint or configuration block that contains the rule.</param>
+/// <param name="Holds">True if the rule is true from then on.</param>
+/// <param name="Source">The rule's location in the configuration.</param>
 internal sealed record RuleTurnReply(string At, string Id, bool Holds, string Source);
 
 /// <summary>One cause in an explanation, with its source location in the configuration.</summary>
@@ -151,7 +157,7 @@ internal sealed record CauseReply(string Code, string Node, string Text, string 
 /// <summary>A resource's total score on one node, and its components.</summary>
 internal sealed record NodeScoreReply(string Node, string Total, IReadOnlyList<ScorePartReply> Parts);
 
-/// <summary>One component of a score.</summary>
+/// <summary>One contribution to a resource's score on a node, such as a constraint or stickiness.</summary>
 internal sealed record ScorePartReply(string Code, string Score, string Text, string Source);
 
 /// <summary>A list of cluster events. Schema ha/events/1.</summary>

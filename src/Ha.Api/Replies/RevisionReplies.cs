@@ -23,7 +23,8 @@ internal sealed record RevisionsReply
 /// <param name="Why">The reason that the author gave.</param>
 internal sealed record RevisionReply(long Revision, string At, string Who, string From, string Why);
 
-/// <summary>The configuration of one revision, wrapped in an otherwise empty CIB. Schema ha/configuration/1.</summary>
+/// <summary>The configuration of one revision, wrapped in a CIB whose status is empty. Schema
+/// ha/configuration/1.</summary>
 internal sealed record ConfigurationReply
 {
     public string Schema { get; init; } = "ha/configuration/1";

@@ -20,8 +20,8 @@ internal sealed record SimulationReply
     /// <summary>The planned actions in order, followed by the blocked ones.</summary>
     public required IReadOnlyList<StepReply> Steps { get; init; }
 
-    /// <summary>For each primitive or clone instance: its current and planned placement, and why it is not in its
-    /// desired state.</summary>
+    /// <summary>The current and planned placement of each primitive and clone instance, with the reason if it is not in
+    /// its desired state.</summary>
     public required IReadOnlyList<SimulatedResourceReply> Resources { get; init; }
 
     /// <summary>Problems that appear only after the plan has been executed.</summary>

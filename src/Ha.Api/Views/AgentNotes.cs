@@ -4,14 +4,14 @@ using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Api.Views;
 
-/// <summary>An agent's note on a running but degraded resource, such as why a standby is not replicating or why commits
-/// are blocked.</summary>
+/// <summary>A resource agent's message about a running but degraded resource, such as why a standby is not replicating
+/// or why commits are blocked.</summary>
 /// <param name="ResourceId">The resource ID, without an instance number.</param>
 /// <param name="Node">The node on which the agent reported it.</param>
 /// <param name="Text">The agent's description of the problem and its remedy.</param>
 internal sealed record AgentNotes(string ResourceId, string Node, string Text)
 {
-    /// <summary>Returns the notes from all members, sorted by resource and node.</summary>
+    /// <summary>Returns the agent messages from all member nodes, sorted by resource and node.</summary>
     public static IReadOnlyList<AgentNotes> Of(Cib cib)
     {
         var types = BuiltInTypesInUse(cib);
@@ -24,7 +24,7 @@ internal sealed record AgentNotes(string ResourceId, string Node, string Text)
         ];
     }
 
-    /// <summary>Appends a resource's notes to a <c>ha why</c> reply as additional causes.</summary>
+    /// <summary>Appends the agent messages for a resource to a <c>ha why</c> reply, as additional causes.</summary>
     public static WhyReply With(WhyReply reply, Cib cib, string id, string? on)
     {
         var words = Of(cib).Where(one => one.ResourceId == InstanceId.ResourceOf(id) && (on is null || one.Node == on))
@@ -36,7 +36,8 @@ internal sealed record AgentNotes(string ResourceId, string Node, string Text)
         };
     }
 
-    // The operation history adds the agents of resources that were removed from the configuration but may still run.
+    // Returns the types of the built-in agents in use. The operation history is included, because a resource that was
+    // removed from the configuration may still be running.
     private static List<string> BuiltInTypesInUse(Cib cib) =>
     [
         .. cib.Configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>().Select(one => one.Agent)

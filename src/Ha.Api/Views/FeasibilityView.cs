@@ -47,7 +47,8 @@ internal static class FeasibilityView
             : $"{id} would not go to {node}{because}; ha why {member.Id} --on {node}";
     }
 
-    // Moving a promotable clone moves its promoted role.
+    // True if the plan places the resource on the node. For a promotable clone, a move applies to the promoted role, so
+    // the instance on that node must be promoted.
     private static bool Arrives(Cib cib, string id, ResourcePlan member, string node) =>
         cib.Configuration.Resources.Any(resource => resource.Id == id && resource is Clone { IsPromotable: true })
             ? member.Instances.Any(instance => instance.AssignedTo == node && instance.NextRole == "Promoted")

@@ -89,7 +89,8 @@ internal static class FenceView
         };
     }
 
-    // The wait for watchdog fencing. If fencing-watchdog-timeout is -1, assumes twice the default watchdog timeout.
+    // Returns how long the cluster waits for a lost node's watchdog to reset it. If fencing-watchdog-timeout is -1,
+    // assumes twice the default watchdog timeout.
     private static TimeSpan WatchdogWaitOf(Configuration configuration) =>
         WatchdogPromise.ConfiguredTimeout(
             configuration) is { Ticks: > 0 } asked ? asked : WatchdogChecks.DefaultTimeout * 2;

@@ -5,14 +5,14 @@ using Ha.Policy;
 
 namespace Ha.Api.Views;
 
-/// <summary>Builds the <c>ha why</c> reply for a file instead of a running cluster. The subject can be a node, a
-/// primitive, a clone instance, or a group, clone or bundle.</summary>
+/// <summary>Builds the <c>ha why</c> reply from a CIB or configuration file instead of a running cluster. It can
+/// explain a node, a primitive, a clone instance, a group, a clone or a bundle.</summary>
 internal static class FileWhyView
 {
     /// <summary>Returns the explanation, or null if the name is unknown.</summary>
-    /// <param name="cib">The file's content.</param>
-    /// <param name="report">The scheduler's decisions for it.</param>
-    /// <param name="name">The subject.</param>
+    /// <param name="cib">The CIB read from the file.</param>
+    /// <param name="report">The scheduler's decisions for that CIB.</param>
+    /// <param name="name">The resource or node to explain.</param>
     /// <param name="on">Explains placement on this node only; null for all nodes.</param>
     public static WhyReply? Of(Cib cib, PolicyReport report, string name, string? on)
     {
@@ -32,7 +32,7 @@ internal static class FileWhyView
         return report.Nodes.FirstOrDefault(node => node.Name == name) is { } known ? OfNode(report, known) : null;
     }
 
-    /// <summary>Returns all valid subject names.</summary>
+    /// <summary>Returns the names of all resources and nodes that can be explained.</summary>
     public static IReadOnlyList<string> Names(Cib cib, PolicyReport report) =>
     [
         .. NameLookup.AllResources(cib.Configuration).Select(element => element.Id)
@@ -41,7 +41,8 @@ internal static class FileWhyView
             .Distinct(StringComparer.Ordinal),
     ];
 
-    /// <summary>Wraps a standalone CIB in a view that appears to be in an active epoch.</summary>
+    /// <summary>Wraps a CIB in a <see cref="ReplicaView"/> with a dummy active epoch, so that code written for a
+    /// running cluster can be used on a file or a past state.</summary>
     public static ReplicaView ViewOf(Cib cib) => new("", cib, new EpochState.Active(1, [""], ""), 0, [""]);
 
     private static WhyReply OfOne(ReplicaView view, ResourcePlan resource, string? on) =>

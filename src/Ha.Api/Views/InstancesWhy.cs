@@ -8,7 +8,8 @@ namespace Ha.Api.Views;
 /// <summary>Builds the <c>ha why</c> replies for groups, clones and bundles, and for promotion.</summary>
 internal static class InstancesWhy
 {
-    /// <summary>Returns the primitives and clone instances that a name covers; empty if the name is unknown.</summary>
+    /// <summary>Returns the primitives and clone instances that make up the named resource; empty if the name is
+    /// unknown.</summary>
     public static List<ResourcePlan> PartsOf(Cib cib, IReadOnlyList<ResourcePlan> resources, string name)
     {
         var element = NameLookup.AllResources(cib.Configuration).FirstOrDefault(item => item.Id == name);
@@ -33,8 +34,8 @@ internal static class InstancesWhy
         ];
     }
 
-    /// <summary>Explains a resource with several parts: how many are running, and the first that is not in its desired
-    /// state.</summary>
+    /// <summary>Explains a group, clone or bundle: reports how many of its primitives or instances are running, then
+    /// explains the first one that is not in its desired state.</summary>
     public static WhyReply OfSeveral(
         ReplicaView view, string name, List<ResourcePlan> parts, string? on, IReadOnlyList<EventReply> events)
     {

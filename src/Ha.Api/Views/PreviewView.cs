@@ -56,7 +56,8 @@ internal static class PreviewView
             WithGroups(touched, change, cib));
     }
 
-    // Naming a member also permits disrupting the group or clone that contains it.
+    // Removes from the list the group or clone that contains the resource named in the change. A command that names a
+    // member is allowed to disrupt its parent.
     private static IReadOnlyList<string> WithGroups(List<string> touched, CibChange change, Cib cib)
     {
         var named = change switch

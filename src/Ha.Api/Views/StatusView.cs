@@ -159,7 +159,8 @@ internal static class StatusView
         }
     }
 
-    // True if the watchdog is the node's only fencing method and the node has not announced a working one.
+    // True if the node cannot be fenced at present: its only fencing method is its own watchdog, and it has not
+    // published that the watchdog is working (see WatchdogPromise).
     private static bool IsWithoutFencing(Cib cib, string node) => WatchdogPromise.IsUsable(cib.Configuration)
         && cib.Status.Find(node) is { Join: "member" } state && WatchdogPromise.Of(state) is null
         && !FencingDevices.Attempts(cib.Configuration, node).Any(devices => !devices.Any(FencingDevices.IsWatchdog));
@@ -179,7 +180,7 @@ internal static class StatusView
     public static bool IsInMaintenance(Cib cib) =>
         BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"));
 
-    // Until nodes are configured, lists the cluster engine's members.
+    // Lists the configured nodes or, if none is configured yet, the cluster engine's members.
     private static List<NodeReply> NodesOf(ReplicaView view, Plan plan, string coordinator) => plan.Nodes.IsEmpty
         ?
         [
@@ -200,7 +201,8 @@ internal static class StatusView
                     : node with { State = "unseen", Note = "the engine does not see it" }),
         ];
 
-    // Shows the version as a note only while versions differ, as during a rolling upgrade.
+    // Adds the node's ha version. The version also appears in the note column while the nodes run different versions,
+    // as during a rolling upgrade.
     private static NodeReply WithBuild(NodeReply node, ReplicaView view)
     {
         var build = NodeBuild.Of(view.Cib.Status.Find(node.Name));

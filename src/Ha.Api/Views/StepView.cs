@@ -10,13 +10,14 @@ internal static class StepView
     // The maximum number of dependencies listed for an action. The step numbers already show the order.
     private const int MaxWaitsShown = 3;
 
-    /// <summary>Converts a numbered action of the whole plan.</summary>
+    /// <summary>Converts an action from the cluster-wide list of planned actions, keeping its position in that
+    /// list.</summary>
     public static StepReply Of(PlannedStep step) => new(
         step.Number, step.Task, step.Resource, step.Node, (long)step.Interval.TotalMilliseconds, step.Why.Code,
         step.Why.Text, SourceText.Of(step.Why.Origin), [.. step.WaitsFor.Select(Of)]);
 
-    /// <summary>Converts an action of a single resource. Its number is 1 if it can run and 0 if it is
-    /// blocked.</summary>
+    /// <summary>Converts an action from one resource's plan. Such actions have no position, so the reply's number is 1
+    /// if the action can run and 0 if it is blocked.</summary>
     public static StepReply Of(StepPlan step, string resource) => new(
         step.CanRun ? 1 : 0, step.Task, resource, step.Node, (long)step.Interval.TotalMilliseconds, step.Why.Code,
         step.Why.Text, SourceText.Of(step.Why.Origin), [.. step.WaitsFor.Select(Of)]);

@@ -47,8 +47,8 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
             return Of(view, resource);
         }
 
-        // A ban on this node takes precedence. Otherwise, the reason that the resource cannot run anywhere also applies
-        // here.
+        // Report a ban on this node if there is one. Otherwise report why the resource cannot run anywhere, or why
+        // another node was chosen.
         var own = resource.Reasons
             .Where(reason => reason.Node == node && reason.Score.IsBan)
             .OrderBy(reason => IsAboutNode(reason.Code) ? 0 : reason.Code == resource.Code ? 1 : 2)
@@ -147,7 +147,8 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         };
     }
 
-    // For a rule-based location constraint, names what the rule tests, since that is what must change.
+    // For a rule-based location constraint, returns a phrase that names the rule's inputs, such as the date or a node
+    // attribute. These are what must change to lift the constraint.
     private static string ByRule(ReplicaView view, ResourcePlan resource)
     {
         var constraint = view.Cib.Configuration.Constraints.OfType<LocationConstraint>()
@@ -165,8 +166,8 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         _ => [],
     };
 
-    // Describes a pending operation: its start time and its previous failure. An operation that keeps failing is nearly
-    // always pending, which would otherwise hide the error.
+    // Describes the resource's pending operation: when it started and why the previous attempt failed. An operation
+    // that keeps failing is pending nearly all the time, so its error would otherwise not be shown.
     private static string Running(ReplicaView view, ResourcePlan resource)
     {
         var history = view.Cib.Status.Nodes

@@ -4,8 +4,8 @@ using Ha.Policy;
 
 namespace Ha.Api.Views;
 
-/// <summary>Suggests commands for <c>ha why</c> that resolve a cause or lead to the resource that is
-/// responsible.</summary>
+/// <summary>Suggests the commands that <c>ha why</c> prints under "Next". Each either removes the cause or explains the
+/// other resource that is responsible for it.</summary>
 internal static class WhyNext
 {
     private const string AfterFixHint = "     after the cause is mended";
@@ -41,7 +41,8 @@ internal static class WhyNext
         };
     }
 
-    // Unreachable nodes may return on their own. Suggest manual confirmation for those that are powered off.
+    // This node has no quorum. Suggest confirm-off for each unreachable node, with a warning that the node must really
+    // be powered off.
     private static IEnumerable<string> OfLost(ReplicaView view) => view.Cib.Configuration.Nodes
         .Where(node => node.Name != view.Self && !view.LinkMembers.Contains(node.Name))
         .Select(node => $"ha node confirm-off {node.Name}     only if it is switched off and stays so");
@@ -79,8 +80,8 @@ internal static class WhyNext
                 .FirstOrDefault();
         }
 
-        // Compare the formatted locations. Origin values always compare equal, so that moving text in a file is not a
-        // configuration change.
+        // Compare the locations as text, because any two Origin values compare equal. (That is deliberate: moving lines
+        // within a file must not count as a configuration change.)
         var place = SourceText.Of(resource.Origin);
         return configuration.Constraints.FirstOrDefault(constraint =>
             place.Length > 0 && SourceText.Of(constraint.Origin) == place) switch

@@ -43,7 +43,8 @@ internal static class WhyView
             : null;
     }
 
-    /// <summary>Adds the next change of a time-based rule to a reply.</summary>
+    /// <summary>Adds to a reply the next time at which one of the resource's time-based rules becomes true or
+    /// false.</summary>
     /// <param name="why">The reply; returned unchanged unless it concerns a resource with such a rule.</param>
     /// <param name="cib">The CIB.</param>
     /// <param name="now">The current time in Unix seconds.</param>
@@ -70,7 +71,7 @@ internal static class WhyView
             : resource.Instances),
     ];
 
-    /// <summary>Returns an error if the name does not belong to a clone, so that promotion does not apply; otherwise
+    /// <summary>Returns an error if the name is neither a clone nor part of one, and so cannot be promoted; otherwise
     /// null.</summary>
     public static string? NotPromotable(ReplicaView view, string name)
     {
@@ -101,7 +102,8 @@ internal static class WhyView
             };
         }
 
-        // Explain the member that blocks the group, or else the first member, with which the others are colocated.
+        // Explain the first member that has a problem. If none has, explain the first member, because the others are
+        // colocated with it.
         var telling = members.FirstOrDefault(member => member.Code.Length > 0) ?? members[0];
         var reply = OfResource(view, telling, on, events);
         return reply with { Resource = collective.Id, Answer = $"{collective.Id}: {reply.Answer}" };

@@ -16,7 +16,8 @@ public sealed record ApplyResult(Cib Cib, string Refusal)
 /// deterministic and give the same result on every replica.</summary>
 public static class CibChanges
 {
-    /// <summary>The start of the error for a configuration that was based on another revision.</summary>
+    /// <summary>The prefix of the error message for a configuration change whose expected revision is not the current
+    /// one.</summary>
     public const string RevisionMoved = "the configuration is at revision ";
 
     private static readonly Func<Cib, CibChange, ApplyResult> s_apply = ApplyNew;
@@ -59,7 +60,8 @@ public static class CibChanges
         _ => throw new InvalidOperationException($"no way to apply {change.GetType().Name}"),
     };
 
-    /// <summary>Returns true if a role that was taken changed the resource's history on the given node.</summary>
+    /// <summary>Returns true if a <see cref="CibChange.TakeRole"/> change, a virtual router's promotion of itself,
+    /// changed the resource's history on the given node.</summary>
     public static bool Concerns(Cib cib, string node, CibChange.TakeRole take) => RoleApply.Concerns(cib, node, take);
 
     internal static ApplyResult Refuse(Cib cib, string why) => new(cib, why);

@@ -2,7 +2,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Apply;
 
-/// <summary>Applies membership changes: the start of an epoch, node reports and clean shutdowns.</summary>
+/// <summary>Applies membership changes: the start of an epoch, the report with which a node joins it
+/// (<c>ReportNode</c>), and clean shutdowns.</summary>
 internal static class MembershipApply
 {
     private const string Member = "member";
@@ -113,8 +114,8 @@ internal static class MembershipApply
         Join = "pending",
     };
 
-    // Returns the state of an epoch member. It stays joined if it was joined with the same incarnation, and must report
-    // first otherwise.
+    // Returns the state of a member of the new epoch. A node that had joined with the same incarnation stays joined.
+    // Any other node is pending until its ReportNode change is committed.
     private static NodeState Present(NodeState state, EpochMember member, long at)
     {
         var stays = state is { IsMember: true, IsProcessUp: true, Join: Member }
@@ -129,8 +130,8 @@ internal static class MembershipApply
         };
     }
 
-    // Discards the history of a new incarnation, except intents that were committed after it prepared its report,
-    // because it will still run those.
+    // Discards the operation history of a node that has joined with a new incarnation. Intents that were committed
+    // after the node prepared its ReportNode change are kept, because the node will still run them.
     private static ValueList<ResourceHistory> OnlyLater(
         ValueList<ResourceHistory> history, CibChange.ReportNode report) =>
         history
@@ -143,8 +144,8 @@ internal static class MembershipApply
             .Where(resource => !resource.Entries.IsEmpty)
             .ToValueList();
 
-    /// <summary>Drops the pending entries that the node had seen when it prepared its report but did not list. They
-    /// will never run.</summary>
+    /// <summary>Drops the pending entries that the node's <c>ReportNode</c> change does not list, although the node
+    /// already had their intents. They will never run.</summary>
     private static ValueList<ResourceHistory> WithoutAbandoned(
         ValueList<ResourceHistory> history, CibChange.ReportNode report) =>
         history

@@ -49,8 +49,8 @@ internal static class MoveApply
             .ToValueList();
     }
 
-    // Not Clone.IsPromotable: released versions accept only lowercase here, and every node of a cluster with mixed
-    // versions must compute the same state from the same log entry.
+    // Deliberately differs from Clone.IsPromotable by accepting only lowercase values, as released versions do. Every
+    // node of a cluster with mixed versions must compute the same state from the same log entry.
     private static bool IsPromotable(Clone clone) => clone.IsLegacyPromotable || clone.Meta.Any(set =>
         set.Values.Any(pair => pair is { Name: "promotable", Value: "true" or "yes" or "on" or "y" or "1" }));
 }

@@ -18,7 +18,8 @@ internal static class OperationApply
 
             if (state is not { IsMember: true, IsProcessUp: true, Join: "member" })
             {
-                // The intent was planned for an incarnation that is gone, and the current one has not reported yet.
+                // The intent was planned for an incarnation that is gone, and the current incarnation has not joined
+                // yet.
                 return CibChanges.Refuse(cib, $"{operation.Node} has not joined");
             }
 
@@ -70,8 +71,8 @@ internal static class OperationApply
         var history = Find(state, result.ResourceId);
         if (result.IsLate || IsCanceledMonitor(history, result.Entry))
         {
-            // A canceled monitor has no history entry by which a duplicate could be recognized, so compare the failure
-            // time instead.
+            // A canceled monitor has no history entry that would reveal a duplicate result, so compare the failure time
+            // instead.
             var isNew = history is not null && result.Failure is not null
                 && AttributeOf(state, $"last-failure-{FailureSuffix(result.ResourceId, result.Entry)}")
                     != result.At.ToString(CultureInfo.InvariantCulture);
@@ -194,8 +195,8 @@ internal static class OperationApply
         return colon < 0 ? resourceId : resourceId[..colon];
     }
 
-    /// <summary>Returns true for the entry that preserves a resource's last failure in addition to newer
-    /// results.</summary>
+    /// <summary>Returns true for the extra history entry (RESOURCE_last_failure_0) that preserves a resource's last
+    /// failure after newer results arrive.</summary>
     public static bool IsFailureRecord(HistoryEntry entry) => entry.Id.EndsWith("_last_failure_0", StringComparison.Ordinal);
 
     /// <summary>Returns the operation key RESOURCE_OPERATION_INTERVAL, with the interval in milliseconds.</summary>

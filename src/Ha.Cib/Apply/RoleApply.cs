@@ -45,7 +45,8 @@ internal static class RoleApply
         return CibChanges.Done(cib, status);
     }
 
-    /// <summary>Returns true if the taken role changed the resource's history on the given node.</summary>
+    /// <summary>Returns true if the <see cref="CibChange.TakeRole"/> change promoted or demoted the resource in the
+    /// history of the given node.</summary>
     public static bool Concerns(Cib cib, string node, CibChange.TakeRole take) =>
         cib.Status.Find(node)?.History.FirstOrDefault(item => item.ResourceId == take.ResourceId)?.Entries
             .Any(entry => entry.TransitionKey == Taken + take.Id) ?? false;

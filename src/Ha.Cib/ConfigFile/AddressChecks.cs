@@ -8,7 +8,7 @@ namespace Ha.InformationBase.ConfigFile;
 /// and make the node unreachable.</summary>
 public static class AddressChecks
 {
-    // The name of the address parameter, by agent.
+    // Maps each standard OCF IP agent to the name of its parameter that holds the IP address.
     private static readonly Dictionary<string, string> s_parameters = new(StringComparer.Ordinal)
     {
         ["ocf:heartbeat:IPaddr"] = "ip",
@@ -20,8 +20,9 @@ public static class AddressChecks
     internal static void Check(Configuration configuration, DiagnosticList diagnostics) =>
         Check(configuration, s_parameters, diagnostics);
 
-    /// <summary>Returns the same check for the resources of another agent.</summary>
-    /// <param name="agent">The agent.</param>
+    /// <summary>Returns a check that rejects any resource of the given agent whose virtual IP equals a node's own
+    /// address.</summary>
+    /// <param name="agent">The agent whose resources are checked.</param>
     /// <param name="parameter">The agent's parameter that holds a comma-separated list of addresses.</param>
     public static ConfigurationCheck Of(AgentName agent, string parameter)
     {

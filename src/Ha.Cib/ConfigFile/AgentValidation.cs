@@ -1,12 +1,12 @@
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>What the built-in agents add to the validation of a configuration file. The caller passes this in, because
-/// this project must not depend on the agents.</summary>
+/// <summary>The extra checks and sections that the built-in agents add to the validation of a configuration file. The
+/// caller supplies them, because this assembly must not depend on the agents' assemblies.</summary>
 /// <param name="Checks">Checks that run on the whole configuration after it has been read.</param>
 /// <param name="Sections">Top-level sections that belong to an agent.</param>
 public sealed record AgentValidation(IReadOnlyList<ConfigurationCheck> Checks, IReadOnlyList<AgentSection> Sections);
 
-/// <summary>A top-level section of the configuration file that an agent's project reads, such as <c>vrrp</c>. The
+/// <summary>A top-level section of the configuration file that belongs to a built-in agent, such as <c>vrrp</c>. The
 /// section is validated, but it does not become part of the CIB.</summary>
 /// <param name="Key">The name of the section. It must also be listed in <see cref="SchemaCatalog.Root"/>.</param>
 /// <param name="Schema">The section's keys, for hocon/reference.conf.</param>

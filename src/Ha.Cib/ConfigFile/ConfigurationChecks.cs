@@ -179,7 +179,8 @@ internal static class ConfigurationChecks
             return;
         }
 
-        // A device without a host list reports its targets at run time, so coverage cannot be checked here.
+        // A device without a host list reports at run time which nodes it can fence. If there is such a device, the
+        // file alone does not show whether every node can be fenced.
         var lists = devices.Select(TargetsOf).ToList();
         if (lists.Exists(targets => targets.Count == 0))
         {

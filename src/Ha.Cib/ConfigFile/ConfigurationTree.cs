@@ -158,8 +158,9 @@ internal sealed class TreeFields
         return values.Count == 0 ? this : Value(name, HoconWriter.List(values));
     }
 
-    /// <summary>Writes attribute sets: the default set (no rule, no score) under NAME, and all others under NAME-sets.
-    /// Runtime overrides are omitted.</summary>
+    /// <summary>Adds attribute sets to the object. The default set (no rule, no score) goes under the key NAME, and all
+    /// others under NAME-sets. Sets that hold runtime overrides made by commands such as <c>ha stop</c> are
+    /// omitted.</summary>
     public TreeFields Sets(string name, string plainId, ValueList<AttributeSet> sets)
     {
         var written = sets.Where(set => !set.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal)).ToList();

@@ -7,8 +7,8 @@ namespace Ha.InformationBase.ConfigFile;
 /// findings are warnings; a device that needs unfencing is an error.</summary>
 internal static class FencingChecks
 {
-    // Agents that report success without powering anything off. They are valid only in a fencing level that also has a
-    // real device.
+    // Fence agents that report success without powering anything off. They are safe only in a fencing level that also
+    // has a real device.
     private static readonly string[] s_noOpAgents = ["fence_heuristics_ping", "fence_dummy"];
 
     // These agents remove a node's reservation key from the shared disks, so each node must have registered its key
@@ -55,7 +55,8 @@ internal static class FencingChecks
         && (s_unfencing.Contains(device.Agent?.Type)
             || (device.Parameters.Written("provides") ?? device.Meta.Written("provides")) is { Value: "unfencing" });
 
-    /// <summary>Returns the error message for a device that needs unfencing, which is not supported.</summary>
+    /// <summary>Returns the error message for a fence device that needs unfencing. HaCluster does not support
+    /// unfencing.</summary>
     public static string CannotUnfence(Primitive device) =>
         $"'{device.Id}': {device.Agent?.Type} can fence nobody here: it needs unfencing (each host puts its key on the shared "
         + "disks before it uses them), which this version does not do";
@@ -121,8 +122,8 @@ internal static class FencingChecks
             .GroupBy(one => one.Place, one => one.Device, StringComparer.Ordinal);
         foreach (var (first, others) in alike.Select(group => (group.First(), group.Skip(1))))
         {
-            // Only devices with a single target are compared: a PDU with many plugs selects the plug by node name, but
-            // a BMC controls one machine.
+            // Compare only devices that list exactly one target node. A PDU with many plugs selects the plug by node
+            // name and can share its address, but a BMC controls one machine.
             foreach (var other in others.Where(other =>
                 Targets(first) is [var one] && Targets(other) is [var two] && one != two))
             {

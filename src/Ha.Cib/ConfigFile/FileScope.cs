@@ -41,7 +41,8 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         };
     }
 
-    /// <summary>Returns the objects inside the named object, with their IDs. Null values are skipped.</summary>
+    /// <summary>Returns the child objects of the named field, such as each resource in the resources section. A child's
+    /// key is its ID. Children set to null are skipped.</summary>
     public IEnumerable<(string Id, FileScope Body, Position At)> Objects(string name)
     {
         if (Object(name) is not { } scope)
@@ -227,7 +228,8 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         return body.Get(name);
     }
 
-    /// <summary>Reports an error for every field that the schema section does not define.</summary>
+    /// <summary>Reports an error for every field that the schema section does not define. The caller must already have
+    /// read all keys of the section.</summary>
     public void RejectOthers(SchemaSection section)
     {
         string[] names = [.. section.Keys.Select(key => key.Name)];
@@ -241,7 +243,8 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
     {
         foreach (var unknown in body.Fields.Where(item => !names.Contains(item.Name, StringComparer.Ordinal)))
         {
-            // With a dotted key (a.b = 1), the inner object has the same position as its key.
+            // Detect a name that was split at an unquoted dot (a.b = 1): the resulting inner object has the same source
+            // position as its key.
             var isDotted = unknown.At == body.At && path.Length > 0;
             var fix = isDotted
                 ? $"quote a name that has dots: \"{path[(path.LastIndexOf('.') + 1)..]}.{unknown.Name}\""
@@ -253,8 +256,8 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         }
     }
 
-    /// <summary>Reads the attribute sets of one kind: the default set under NAME, and the sets with rules or scores
-    /// under NAME-sets.</summary>
+    /// <summary>Reads the attribute sets of one kind, such as params or meta. The default set is the field with that
+    /// name. Sets with a rule or a score are in the field with the suffix "-sets".</summary>
     /// <param name="name">The field, such as params or meta.</param>
     /// <param name="id">The ID to give the default set.</param>
     /// <param name="catalog">The allowed attributes; null to allow any name.</param>

@@ -4,7 +4,7 @@ using Ha.InformationBase.Model;
 namespace Ha.InformationBase.ConfigFile;
 
 /// <summary>Validates the names of nodes, resources, constraints, virtual routers and other objects. Names end up in
-/// commands, files, SQL and email, so every input path uses these rules: configuration files, CIB changes and the
+/// commands, files, SQL and email, so the same rules apply to names from configuration files, CIB changes and the
 /// command line.</summary>
 public static class NameChecks
 {
@@ -35,8 +35,9 @@ public static class NameChecks
     public static string ForDisplay(string name) =>
         PlainText.Line(name.Length > MaxLength ? name[..MaxLength] + "..." : name);
 
-    /// <summary>Returns an error message for the first invalid name in a configuration that was not read from a file;
-    /// null if all names are valid.</summary>
+    /// <summary>Returns an error message for the first invalid name in a configuration; null if all names are valid.
+    /// This check is for configurations that did not come from a file, because the file reader checks names
+    /// itself.</summary>
     public static string? FirstProblem(Configuration configuration) => NamesOf(configuration)
         .Select(name => Problem(name) is { } problem ? $"'{ForDisplay(name)}' cannot be a name: {problem}; {Fix}" : null)
         .FirstOrDefault(problem => problem is not null);

@@ -6,34 +6,36 @@ namespace Ha.InformationBase.ConfigFile;
 /// <summary>The type of value that a configuration key takes.</summary>
 public enum ValueKind
 {
-    /// <summary>Any string.</summary>
+    /// <summary>A free-form string, which is not validated.</summary>
     Text,
 
     /// <summary>A boolean: true, false, yes, no, on or off.</summary>
     Boolean,
 
-    /// <summary>An integer.</summary>
+    /// <summary>A signed 32-bit decimal integer.</summary>
     Integer,
 
-    /// <summary>A duration with a unit.</summary>
+    /// <summary>A length of time with a unit, such as 30s or PT30S. Only 0 needs no unit.</summary>
     Duration,
 
-    /// <summary>A size in bytes with a unit.</summary>
+    /// <summary>A size greater than zero, in bytes or with a unit, such as 512K or 2GB.</summary>
     Size,
 
-    /// <summary>An integer, INFINITY or -INFINITY.</summary>
+    /// <summary>A Pacemaker score: an integer, INFINITY or -INFINITY.</summary>
     Score,
 
-    /// <summary>One keyword from a fixed list.</summary>
+    /// <summary>One of the keywords in <see cref="PropertyDefinition.Words"/>, in any letter case.</summary>
     Word,
 
-    /// <summary>A percentage.</summary>
+    /// <summary>A whole number from 0 to 100 followed by a percent sign, such as 80%.</summary>
     Percent,
 
-    /// <summary>A list.</summary>
+    /// <summary>A HOCON list in square brackets, such as a node's addresses. The reader of each key validates the
+    /// elements.</summary>
     List,
 
-    /// <summary>An object.</summary>
+    /// <summary>A nested HOCON object in braces, such as a resource's params. The reader of each key validates the
+    /// fields.</summary>
     Object,
 }
 
@@ -53,7 +55,7 @@ public sealed record PropertyDefinition(
 /// Pacemaker.</summary>
 public static class PropertyCatalog
 {
-    /// <summary>The cluster options.</summary>
+    /// <summary>The cluster-wide options, which are set in cluster.properties.</summary>
     public static IReadOnlyList<PropertyDefinition> Cluster { get; } =
     [
         new("no-quorum-policy", ValueKind.Word, "stop", "What a partition without quorum does with what it runs",
@@ -121,9 +123,9 @@ public static class PropertyCatalog
         new("have-watchdog", ValueKind.Boolean, "false", "Whether watchdogs are there; the nodes say it themselves where fencing-watchdog-timeout is set"),
     ];
 
-    /// <summary>True for a cluster property that an agent uses for its own data, such as replication state. Such a name
-    /// contains an underscore, which built-in options never do, and is not a likely misspelling of a built-in
-    /// option.</summary>
+    /// <summary>True for a cluster property in which an agent stores its own data, such as replication state. Such a
+    /// name contains an underscore, which no built-in option does. A name that resembles a built-in option is treated
+    /// as a typo instead.</summary>
     public static bool IsAgentProperty(string name) =>
         name.Contains('_', StringComparison.Ordinal) && name.Replace('_', '-') is var dashed
         && !Cluster.Any(known => known.Name == dashed || known.Alias == dashed)
@@ -137,7 +139,8 @@ public static class PropertyCatalog
         new("tasks", ValueKind.Integer, "", "Processes and threads that there may be: what wants more is refused"),
     ];
 
-    /// <summary>The meta attributes of resources.</summary>
+    /// <summary>The meta attributes of resources, which are set in a resource's meta section or in
+    /// rsc-defaults.</summary>
     public static IReadOnlyList<PropertyDefinition> Meta { get; } =
     [
         new("priority", ValueKind.Score, "0", "Who goes first when not all can run"),
@@ -177,7 +180,7 @@ public static class PropertyCatalog
         new("description", ValueKind.Text, "", "For people"),
     ];
 
-    /// <summary>The attributes of operations.</summary>
+    /// <summary>The settings of an operation, which are set in a resource's op section or in op-defaults.</summary>
     public static IReadOnlyList<PropertyDefinition> Operation { get; } =
     [
         new("name", ValueKind.Text, "", "The action, where the key is another word"),

@@ -5,16 +5,16 @@ namespace Ha.InformationBase.ConfigFile;
 /// <summary>The kind of object that a name in a cluster configuration file must refer to.</summary>
 internal enum NameKind
 {
-    /// <summary>A node.</summary>
+    /// <summary>The name must be a key of the nodes section.</summary>
     Node,
 
-    /// <summary>A resource, group, clone, template or tag.</summary>
+    /// <summary>The name must be the ID of a resource, group, clone, template or tag.</summary>
     Resource,
 
-    /// <summary>A fence device.</summary>
+    /// <summary>The name must be the ID of a fence device in the fencing section.</summary>
     Device,
 
-    /// <summary>A resource template.</summary>
+    /// <summary>The name must be the ID of a resource template in the templates section.</summary>
     Template,
 }
 

@@ -134,8 +134,8 @@ internal static class ResourceReader
         return primitive;
     }
 
-    // Limits are stored as meta attributes, because daemons of older versions preserve unknown attributes but reject
-    // unknown fields.
+    // Stores the process limits as meta attributes named limit-NAME instead of in a field of their own. Daemons of
+    // older versions preserve unknown attributes but reject unknown fields.
     private static ValueList<AttributeSet> WithLimits(string id, ValueList<AttributeSet> meta, AttributeSet? limits)
     {
         if (limits is null or { Values.Count: 0 })

@@ -3,9 +3,10 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>Reads the rules of a cluster configuration file, using Pacemaker's attribute names. The keys of an
-/// expression determine its kind: expressions (nested rule); attribute (node attribute); name (operation); class,
-/// provider or type (agent); otherwise a date.</summary>
+/// <summary>Reads the rules of a cluster configuration file, using Pacemaker's attribute names.</summary>
+/// <remarks>The keys of an expression determine its kind. The key "expressions" makes it a nested rule, "attribute" a
+/// node attribute test, and "name" an operation test. The keys "class", "provider" and "type" make it an agent test.
+/// Anything else is a date test.</remarks>
 internal static class RuleReader
 {
     // Limits recursion. No real configuration nests rules this deeply.

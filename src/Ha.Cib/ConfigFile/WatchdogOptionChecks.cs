@@ -3,8 +3,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>Warns if fencing-watchdog-timeout is set but cannot take effect, so that a lost node would stay
-/// unclean.</summary>
+/// <summary>Warns if fencing-watchdog-timeout is set but watchdog fencing cannot work with this configuration. A failed
+/// node would then stay unclean, and its resources would not fail over.</summary>
 internal static class WatchdogOptionChecks
 {
     /// <summary>Returns true if watchdog fencing is configured and effective. If it is configured but cannot work, adds

@@ -19,7 +19,7 @@ public enum Activity
 }
 
 /// <summary>Derives from the operation history whether a resource is running on a node. All code should use this class,
-/// so that it reaches the same answer.</summary>
+/// so that the rule is the same everywhere.</summary>
 public static class ActivityChecks
 {
     /// <summary>Returns the activity that a resource's history on one node shows.</summary>

@@ -58,8 +58,8 @@ public sealed record Alert
 /// working.</summary>
 internal static class AlertFieldEncoding
 {
-    // An older release uses the default events only if the list is empty, so they must be listed explicitly when
-    // encoded fields are added.
+    // The default event kinds. An older release applies them only if the list is empty, so they must be listed
+    // explicitly when encoded fields are added to the list.
     private static readonly string[] s_usual = ["nodes", "fencing", "resources"];
     private const string Usual = "usual=";
     private const string Attribute = "attribute=";

@@ -25,9 +25,9 @@ public sealed record Cib
     /// validate-with.</summary>
     public ValueMap<string> ImportedAttributes { get; init; }
 
-    /// <summary>Returns the coordinator's configured node, or null. It matches by ID or by name, because the first
-    /// epoch starts before nodes have configured IDs, and <see cref="Status.CoordinatorId"/> then holds the name until
-    /// the next epoch.</summary>
+    /// <summary>Returns the coordinator's configured node, or null. It matches by ID or by name. The first epoch starts
+    /// before nodes have configured IDs, so <see cref="Status.CoordinatorId"/> holds the name until the next
+    /// epoch.</summary>
     public Node? FindCoordinator()
     {
         Node? named = null;

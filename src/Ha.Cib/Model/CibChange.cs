@@ -13,7 +13,8 @@ public abstract record CibChange
     /// over the configuration file and survive a new one.</summary>
     public const string LivePrefix = "live-";
 
-    /// <summary>The node attribute that records the progress of alert delivery. The scheduler ignores it.</summary>
+    /// <summary>The node attribute that holds the alert cursor, which records how far alert delivery has progressed.
+    /// The scheduler ignores it.</summary>
     public const string AlertsTold = "#alerts-told";
 
     /// <summary>The name prefix of node attributes that hold utilization capacities measured by agents. They take
@@ -25,19 +26,19 @@ public abstract record CibChange
     public sealed record SetConfiguration(
         Configuration Configuration, string SourceText, long? ExpectedRevision, string Reason) : CibChange;
 
-    /// <summary>The first entry of an epoch, which names its members and its coordinator. All other nodes are marked as
-    /// not joined.</summary>
-    /// <param name="Ring">The hosts that the engine can reach. On those that are not members, the daemon is down but
-    /// resources keep running.</param>
+    /// <summary>The first log entry of an epoch, which names its members and its coordinator. All other nodes are
+    /// marked as not joined.</summary>
+    /// <param name="Ring">The names of the hosts that the engine can reach. A host that is listed here but is not a
+    /// member has no running daemon, although its resources keep running.</param>
     /// <param name="FenceBasis">The absent nodes that were fenced, confirmed off or shut down cleanly. An epoch without
     /// a majority depends on this list.</param>
     public sealed record StartEpoch(
         long Epoch, ValueList<EpochMember> Members, ValueList<string> Ring, string Coordinator,
         ValueList<string> FenceBasis, long At) : CibChange;
 
-    /// <summary>A node's report after joining an epoch, which lists the operations that it is running. Its other
-    /// pending entries are dropped. If the incarnation is new, the node's history is discarded and its resources are
-    /// probed again.</summary>
+    /// <summary>The report with which a node joins an epoch. It lists the operations that the node is running, and the
+    /// node's other pending history entries are dropped. If the incarnation is new, the node's history is discarded and
+    /// its resources are probed again.</summary>
     /// <param name="Known">The <see cref="Status.Sequence"/> up to which the node has processed intents. The report
     /// does not affect later intents.</param>
     public sealed record ReportNode(
@@ -61,8 +62,8 @@ public abstract record CibChange
         public bool IsLate { get; init; }
     }
 
-    /// <summary>Records that a virtual router instance became active on its own, as its class allows. That instance is
-    /// marked as promoted, and any other promoted instance as demoted.</summary>
+    /// <summary>Records that a virtual router instance became active through a VRRP election, without an intent from
+    /// the coordinator. That instance is marked as promoted, and any other promoted instance as demoted.</summary>
     /// <param name="Node">The node of the instance.</param>
     /// <param name="ResourceId">The resource or clone instance.</param>
     /// <param name="Id">A cluster-wide unique ID, so that a repeated change has no effect.</param>
@@ -75,8 +76,8 @@ public abstract record CibChange
     public sealed record ForgetHistory(string Node, string ResourceId, string? OperationKey) : CibChange;
 
     /// <summary>Clears a resource's fail counts and last-failure times on a node, and removes its failed monitors so
-    /// that they restart. This is one change because, if only part of it were committed, nothing would trigger the
-    /// rest.</summary>
+    /// that they restart. Both happen in one change: if only one of them were committed, nothing would trigger the
+    /// other.</summary>
     public sealed record ForgetFailures(string Node, string ResourceId) : CibChange;
 
     /// <summary>Clears the fail counts and history of a resource, so that it is probed again. A null resource means all
@@ -108,14 +109,15 @@ public abstract record CibChange
     /// <summary>Ends a one-time move, because the resource has moved or cannot move.</summary>
     public sealed record EndMove(string ResourceId, string Reason) : CibChange;
 
-    /// <summary>Assigns a fencing request to another executor, because it had none or the previous one cannot execute
-    /// it.</summary>
+    /// <summary>Assigns a fencing request to the node that should execute it. This is needed if the request has no such
+    /// node yet, or if the previous node cannot execute it.</summary>
     public sealed record AssignFencing(string RequestId, string Executor) : CibChange;
 
-    /// <summary>Requests fencing. It is committed before any device acts on the target.</summary>
+    /// <summary>Requests fencing. The request is committed before any device acts on the target.</summary>
     /// <param name="Record">The request.</param>
-    /// <param name="Seen">The target's <see cref="NodeState.Standing"/> when the request was planned. The request is
-    /// rejected if it has changed since. Empty for a manual request.</param>
+    /// <param name="Seen">The target's <see cref="NodeState.Standing"/>, a summary of its membership and failures, when
+    /// the request was planned. The request is rejected if that value has changed since. Empty for a manual
+    /// request.</param>
     public sealed record RequestFencing(FencingRecord Record, string Seen = "") : CibChange;
 
     /// <summary>Records the result of a fencing request. After a success, the target's resources may start on other
@@ -126,7 +128,8 @@ public abstract record CibChange
     /// <summary>Records an administrator's manual confirmation that a node is powered off.</summary>
     public sealed record ConfirmOff(string Node, string Person, string Reason, long At) : CibChange;
 
-    /// <summary>Makes all replicas compute their CIB digest at this index and compare it.</summary>
+    /// <summary>Makes all replicas compute a digest of their CIB at this entry's log index and compare the digests, to
+    /// detect divergence.</summary>
     public sealed record CheckDigest : CibChange;
 }
 

@@ -113,8 +113,8 @@ public static class CibCodec
         }
     }
 
-    // Forces properties to be written if their initializer differs from their type's default. Otherwise an omitted zero
-    // would be read back as the initializer's value.
+    // Always writes the properties whose initializer differs from their type's default. Otherwise a zero would be
+    // omitted and read back as the initializer's value.
     private static void KeepWhatIsNotDefault(JsonTypeInfo type)
     {
         foreach (var property in type.Properties)
@@ -132,7 +132,8 @@ public static class CibCodec
         }
     }
 
-    /// <summary>Stores the newer alert fields inside the event list, so that older releases can read the log.</summary>
+    /// <summary>Stores the alert fields that older releases do not know inside <see cref="Alert.Events"/>, so that
+    /// those releases can still read the log; see <see cref="AlertFieldEncoding"/>.</summary>
     private static void WriteAlertsAsBefore(JsonTypeInfo type)
     {
         if (type.Type != typeof(Alert))
@@ -164,8 +165,8 @@ public static class CibCodec
         }
     }
 
-    // Rejects changes that lack a required reference value. A null name would otherwise throw when the change is
-    // applied, on all nodes at once.
+    // Makes decoding fail if a non-nullable constructor parameter of a reference type is missing. A null name would
+    // otherwise throw when the change is applied, on all nodes at once.
     private static void RefuseMissingTexts(JsonTypeInfo type)
     {
         foreach (var property in type.Properties)

@@ -58,14 +58,15 @@ public sealed record Configuration
     public string? Property(string name) => Properties.Winner(name);
 }
 
-/// <summary>A name and its value, as written. The value is null if the source gives none.</summary>
+/// <summary>A name-value pair from the configuration, with the value as unparsed text. The value is null if the source
+/// gives none.</summary>
 public readonly record struct NameValue(string Name, string? Value, Origin Origin = default);
 
 /// <summary>A set of name-value pairs with an optional rule. If several sets define a name, the one with the highest
 /// score wins, and on a tie the last one, as in Pacemaker.</summary>
 public sealed record AttributeSet
 {
-    /// <summary>The set's ID; empty for a derived set.</summary>
+    /// <summary>The set's ID; empty for a set that the code created without one.</summary>
     public string Id { get; init; } = "";
 
     /// <summary>The precedence among the sets of the same owner.</summary>

@@ -36,13 +36,14 @@ public sealed record ResourceSet
     /// <summary>The action, for ordering constraints.</summary>
     public string? Action { get; init; }
 
-    /// <summary>The set's score, as written.</summary>
+    /// <summary>The set's score as unparsed text; null if it is not set.</summary>
     public string? Score { get; init; }
 
-    /// <summary>The kind of an ordering set, as written.</summary>
+    /// <summary>The kind of an ordering set (Mandatory, Optional or Serialize) as unparsed text; null if it is not
+    /// set.</summary>
     public string? Kind { get; init; }
 
-    /// <summary>The <c>ordering</c> attribute of a colocation set, as written.</summary>
+    /// <summary>The <c>ordering</c> attribute of a colocation set as unparsed text; null if it is not set.</summary>
     public string? Ordering { get; init; }
 
     /// <summary>The source position of the definition.</summary>
@@ -67,7 +68,8 @@ public sealed record LocationConstraint : Constraint
     /// <summary>The score, as written; null if the rules have the scores.</summary>
     public string? Score { get; init; }
 
-    /// <summary>The role that the constraint is limited to, as written.</summary>
+    /// <summary>The role that the constraint is limited to, as written in the configuration; null if it is not
+    /// set.</summary>
     public string? Role { get; init; }
 
     /// <summary>The resource-discovery mode, which controls probes: always, never or exclusive. Null means
@@ -91,10 +93,10 @@ public sealed record ColocationConstraint : Constraint
     /// <summary>The primary resource; null if sets are used.</summary>
     public string? WithResource { get; init; }
 
-    /// <summary>The role of the dependent resource, as written.</summary>
+    /// <summary>The role of the dependent resource, as written in the configuration; null if it is not set.</summary>
     public string? ResourceRole { get; init; }
 
-    /// <summary>The role of the primary resource, as written.</summary>
+    /// <summary>The role of the primary resource, as written in the configuration; null if it is not set.</summary>
     public string? WithResourceRole { get; init; }
 
     /// <summary>The clone instance number of the dependent resource, in old Pacemaker configurations.</summary>
@@ -103,7 +105,7 @@ public sealed record ColocationConstraint : Constraint
     /// <summary>The clone instance number of the primary resource, in old Pacemaker configurations.</summary>
     public string? WithResourceInstance { get; init; }
 
-    /// <summary>The score, as written.</summary>
+    /// <summary>The score as unparsed text, such as INFINITY or -100; null if it is not set.</summary>
     public string? Score { get; init; }
 
     /// <summary>The node attribute whose value must match for both resources; null to require the same node.</summary>
@@ -148,8 +150,8 @@ public sealed record OrderConstraint : Constraint
     /// <summary>The score, which old Pacemaker configurations use instead of a kind.</summary>
     public string? Score { get; init; }
 
-    /// <summary>True if the opposite actions are ordered in reverse, such as stops after starts; null for the default
-    /// of the kind.</summary>
+    /// <summary>True if the reverse ordering also applies to the opposite actions, so that resources stop in the
+    /// reverse of their start order. Null means the default of the constraint's kind.</summary>
     public bool? Symmetrical { get; init; }
 
     /// <summary>True if all instances of the first clone must be active; null for true.</summary>
@@ -171,7 +173,7 @@ public sealed record TicketConstraint : Constraint
     /// <summary>The resource; null if sets are used.</summary>
     public string? Resource { get; init; }
 
-    /// <summary>The role that needs the ticket, as written.</summary>
+    /// <summary>The role that needs the ticket, as written in the configuration; null if it is not set.</summary>
     public string? ResourceRole { get; init; }
 
     /// <summary>The action when the ticket is revoked, as written: stop, demote, fence or freeze.</summary>

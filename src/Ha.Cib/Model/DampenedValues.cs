@@ -2,9 +2,9 @@ using System.Globalization;
 
 namespace Ha.InformationBase.Model;
 
-/// <summary>Delays changes of a node attribute, so that the values of all nodes take effect together. When a gateway
-/// fails, each node notices at a different time, and a resource would otherwise move from node to node. A delayed value
-/// is stored in the attribute later#NAME with its due time in Unix seconds. Source: Pacemaker Administration,
+/// <summary>Delays changes of a node attribute, so that the values of all nodes take effect together. For example, each
+/// node notices a gateway failure at a different time, and a resource would otherwise move from node to node. A delayed
+/// value is stored in the attribute later#NAME with its due time in Unix seconds. Source: Pacemaker Administration,
 /// "dampening".</summary>
 public static class DampenedValues
 {
@@ -19,8 +19,9 @@ public static class DampenedValues
     public static string? Waiting(NodeState state, string name) =>
         Read(state.Attributes.Winner(Prefix + name))?.Value;
 
-    /// <summary>Returns the due time for a new value: after the delay, or earlier together with a value that is already
-    /// waiting on any node.</summary>
+    /// <summary>Returns the time, in Unix seconds, at which a new value of the attribute takes effect. That is normally
+    /// <paramref name="delay"/> seconds from now. If any node already has a delayed value of this attribute that is due
+    /// sooner, that value's time is returned, so that both take effect together.</summary>
     public static long DueOf(Status status, string name, long delay, long now) =>
         status.Nodes.Select(state => Read(state.Attributes.Winner(Prefix + name))?.Due).Where(due => due > now).Min()
             is { } shared && shared < now + delay ? shared : now + delay;
@@ -31,7 +32,8 @@ public static class DampenedValues
         .Where(pair => pair.Name.StartsWith(Prefix, StringComparison.Ordinal))
         .Select(pair => Read(pair.Value)?.Due).Where(due => due > now).Min();
 
-    /// <summary>Returns the node's state with the due values applied and the waiting values removed.</summary>
+    /// <summary>Returns the node's state as of <paramref name="now"/>. Delayed values that are due replace the current
+    /// values, and all later#NAME attributes are removed.</summary>
     public static NodeState At(NodeState state, long now)
     {
         if (!state.Attributes.Any(set => set.Values.Any(IsDelayed)))

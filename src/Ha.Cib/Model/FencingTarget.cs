@@ -24,8 +24,8 @@ public static class FencingTarget
             : new FencingLevel { Target = text };
     }
 
-    /// <summary>Assigns the IDs and indexes that levels get in a configuration file: consecutive from 1 for each
-    /// target, with targets in order of appearance.</summary>
+    /// <summary>Returns the levels with the IDs and indexes that they would get from a configuration file. The indexes
+    /// of each target are consecutive from 1, and targets stay in order of appearance.</summary>
     public static ValueList<FencingLevel> Numbered(IEnumerable<FencingLevel> levels)
     {
         var others = 0;

@@ -1,6 +1,7 @@
 namespace Ha.InformationBase.Model;
 
-/// <summary>The id of a clone instance is its resource's id, a colon and a number, such as <c>db:0</c>.</summary>
+/// <summary>Helpers for the IDs of clone instances. Such an ID is the resource's ID, a colon and a number, such as
+/// <c>db:0</c>.</summary>
 public static class InstanceId
 {
     /// <summary>Returns the resource id without the instance number. Other ids are returned unchanged.</summary>

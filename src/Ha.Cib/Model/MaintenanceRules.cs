@@ -1,7 +1,8 @@
 namespace Ha.InformationBase.Model;
 
-/// <summary>Checks whether a resource is in maintenance mode or unmanaged, without evaluating rules. It is used for
-/// actions that were planned earlier and have not started; the scheduler does its own complete evaluation.</summary>
+/// <summary>Checks whether a resource is in maintenance mode or unmanaged, without evaluating rules. The check is for
+/// actions that were planned earlier and have not started yet. The scheduler does its own complete
+/// evaluation.</summary>
 public static class MaintenanceRules
 {
     /// <summary>Returns true if the cluster, the node or the resource is in maintenance mode, or the resource is

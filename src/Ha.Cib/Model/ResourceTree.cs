@@ -12,7 +12,7 @@ public static class ResourceTree
         _ => [resource],
     };
 
-    /// <summary>Returns the primitives in a resource. A bundle has none here, because a running cluster refuses
+    /// <summary>Returns the primitives in a resource. A bundle yields none, because a running cluster does not accept
     /// bundles.</summary>
     public static IEnumerable<Primitive> PrimitivesOutsideBundles(Resource resource) => resource switch
     {

@@ -6,8 +6,8 @@ public sealed record Status
     /// <summary>A status without any information.</summary>
     public static Status Empty { get; } = new();
 
-    /// <summary>The number of changes applied, including rejected ones. A node's report uses it to state which intents
-    /// the node had seen.</summary>
+    /// <summary>The number of changes applied to the CIB, including rejected ones. <see cref="CibChange.ReportNode"/>
+    /// uses it to state up to which change the node has processed intents.</summary>
     public long Sequence { get; init; }
 
     /// <summary>The state of each node, in the order in which the nodes first appeared.</summary>
@@ -71,7 +71,8 @@ public sealed record NodeState
     /// <summary>The time when the node became a member, in Unix seconds; 0 if unknown.</summary>
     public long MemberSince { get; init; }
 
-    /// <summary>True if the node's daemon is running and has reported; null if that has never been recorded.</summary>
+    /// <summary>True if the node's daemon is running and has joined the epoch; null if that has never been
+    /// recorded.</summary>
     public bool? IsProcessUp { get; init; }
 
     /// <summary>The time when the daemon last appeared or disappeared, in Unix seconds; 0 if unknown.</summary>
@@ -84,11 +85,12 @@ public sealed record NodeState
     /// recorded.</summary>
     public string? Expected { get; init; }
 
-    /// <summary>A token that changes whenever the node appears, joins or leaves.</summary>
+    /// <summary>An opaque string that changes whenever the node appears, joins or leaves. Compare two values to detect
+    /// such a change.</summary>
     public string Presence => $"{IsMember}/{IsProcessUp}/{Join}/{Incarnation}";
 
-    /// <summary>A token made of <see cref="Presence"/> and the names of the node's fail counts. A fencing request is
-    /// rejected if this has changed since it was planned.</summary>
+    /// <summary>An opaque string made of <see cref="Presence"/> and the names of the node's fail count attributes. A
+    /// fencing request is rejected if this value has changed since the request was planned.</summary>
     public string Standing => $"{Presence}/{string.Join(',', Failures)}";
 
     private IEnumerable<string> Failures => Attributes
@@ -210,7 +212,7 @@ public sealed record HistoryEntry
     /// <summary>The interval of a recurring operation; zero if it does not recur.</summary>
     public TimeSpan Interval { get; init; }
 
-    /// <summary>The operation's position among the operations of its node; -1 while it is pending.</summary>
+    /// <summary>The operation's sequence number on its node (Pacemaker's call-id); -1 while it is pending.</summary>
     public int CallId { get; init; }
 
     /// <summary>The execution status.</summary>
@@ -219,7 +221,7 @@ public sealed record HistoryEntry
     /// <summary>The agent's exit code.</summary>
     public int ExitCode { get; init; }
 
-    /// <summary>Identifies the action that requested the operation, in the form
+    /// <summary>The ID of the scheduler action that requested the operation, in Pacemaker's form
     /// action:transition:expected-exit-code:owner.</summary>
     public string TransitionKey
     {
@@ -288,10 +290,11 @@ public sealed record HistoryEntry
     /// <summary>The expected exit code from the transition key; -1 if the key has none.</summary>
     public int ExpectedExitCode => Key.HasParts ? Key.Expected : TransitionMark.ExpectedOf(TransitionKey);
 
-    /// <summary>The storage for <see cref="TransitionKey"/>, in parsed form if it was read from a large file.</summary>
+    /// <summary>The backing value of <see cref="TransitionKey"/>. It holds the parsed fields if the entry was imported
+    /// from a large file, and otherwise the text.</summary>
     internal TransitionMark Key { get; init; }
 
-    /// <summary>The storage for <see cref="TransitionMagic"/>.</summary>
+    /// <summary>The backing value of <see cref="TransitionMagic"/>.</summary>
     internal TransitionMark Magic { get; init; }
 }
 

@@ -2,13 +2,13 @@ using System.Globalization;
 
 namespace Ha.InformationBase.Model;
 
-/// <summary>A transition key ("action:transition:expected-exit-code:owner"), or a transition magic, which adds the
-/// prefix "status:exit-code;". Values from large files are stored in parsed form, because thousands of entries share
-/// the owner and the text is rarely needed. Other values are stored as text. Two values are equal if their texts
-/// are.</summary>
+/// <summary>A Pacemaker transition key ("action:transition:expected-exit-code:owner") or transition magic, which is a
+/// key with the prefix "status:exit-code;". Values from large imported files are stored as parsed fields, because
+/// thousands of entries share the owner string and the text is rarely needed. Other values are stored as text. Two
+/// values are equal if their texts are.</summary>
 internal readonly struct TransitionMark : IEquatable<TransitionMark>
 {
-    // The owner in the parsed forms; otherwise the whole text.
+    // The key's owner field if the value is stored in parsed form; otherwise the whole text.
     private readonly string? _text;
     private readonly Form _form;
 

@@ -41,7 +41,7 @@ public readonly struct ValueMap<TValue> : IReadOnlyCollection<KeyValuePair<strin
         return new ValueMap<TValue>(IsSorted(items) ? items : Sorted(items));
     }
 
-    // Most inputs are already sorted, which avoids the cost of sorting.
+    // Returns true if the keys are strictly ascending. Most inputs are, so this check usually saves a sort.
     private static bool IsSorted(KeyValuePair<string, TValue>[] items)
     {
         for (var index = 1; index < items.Length; index++)

@@ -3,12 +3,13 @@ using Ha.Hocon;
 
 namespace Ha.InformationBase.Model;
 
-/// <summary>The rules for a node's watchdog promise: within the promised time after its last quorum contact, the node
-/// has reset or runs no resources. Each node publishes its promise in a transient attribute. Nodes with older releases
-/// publish none, so the cluster never relies on their watchdogs.</summary>
+/// <summary>The rules for watchdog promises. A watchdog promise is a duration that a node guarantees to its peers:
+/// within that time after its last quorum contact, the node has reset or runs no resources. Each node publishes its
+/// promise in a transient attribute. Nodes with older releases publish none, so the cluster never relies on their
+/// watchdogs.</summary>
 public static class WatchdogPromise
 {
-    /// <summary>The transient node attribute that holds the promise, in milliseconds.</summary>
+    /// <summary>The transient node attribute that holds the node's promised time to reset, in milliseconds.</summary>
     public const string Attribute = "#ha-watchdog";
 
     /// <summary>The cluster option that enables watchdog fencing.</summary>
@@ -16,15 +17,16 @@ public static class WatchdogPromise
 
     private const string OldOption = "stonith-watchdog-timeout";
 
-    /// <summary>The safety margin between the latest possible reset and the end of the promise. It covers a late feed
-    /// and clock drift.</summary>
+    /// <summary>The safety margin by which the watchdog must reset the host before the promised time ends. It covers a
+    /// delay in feeding the watchdog, and clock drift.</summary>
     public static readonly TimeSpan Margin = TimeSpan.FromSeconds(1);
 
-    /// <summary>The minimum by which a promise must exceed the watchdog's timeout: the margin plus two heartbeat
-    /// intervals.</summary>
+    /// <summary>The minimum by which the promised time to reset must exceed the watchdog's timeout:
+    /// <see cref="Margin"/> plus two heartbeat intervals.</summary>
     public static readonly TimeSpan MinHeadroom = TimeSpan.FromSeconds(3);
 
-    /// <summary>Returns a node's promise, or null if it has none.</summary>
+    /// <summary>Returns the time within which a node has promised to reset after losing quorum contact, or null if it
+    /// has published none.</summary>
     public static TimeSpan? Of(NodeState? state)
     {
         foreach (var set in state?.Attributes ?? [])
@@ -43,7 +45,7 @@ public static class WatchdogPromise
         return null;
     }
 
-    /// <summary>Formats a promise as the attribute's value.</summary>
+    /// <summary>Formats a promised time to reset as the value of <see cref="Attribute"/>.</summary>
     public static string Text(TimeSpan promise) =>
         ((long)promise.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
 
@@ -66,10 +68,12 @@ public static class WatchdogPromise
             && (votes.Count == 0 || ToleratesOneFailure(votes));
     }
 
-    /// <summary>Returns the promise that a node with a watchdog should make, or null for none.</summary>
+    /// <summary>Returns the time to reset that a node with a watchdog should promise, or null if it should promise
+    /// none.</summary>
     /// <param name="cib">The committed state.</param>
     /// <param name="watchdog">The timeout of the node's watchdog.</param>
-    /// <param name="why">The reason why no promise is possible although the option is set; otherwise empty.</param>
+    /// <param name="why">The reason why no promise is possible although fencing-watchdog-timeout is set; otherwise
+    /// empty.</param>
     public static TimeSpan? Wanted(Cib cib, TimeSpan watchdog, out string why)
     {
         why = "";

@@ -145,8 +145,9 @@ internal sealed class BoundedXmlStream(Stream inner, int maxTagBytes, int maxAtt
         return State.Tag;
     }
 
-    // Two dashes start a comment. Other declarations are treated as ending at the first >; that is imprecise for a DTD,
-    // but DTDs are rejected anyway.
+    // Scans the text after
+    // "<!" or "<?". Two dashes start a comment, and anything else is taken to end at the first ">". That is imprecise
+    // for a DTD, but DTDs are rejected anyway.
     private State InDeclaration(byte next)
     {
         _dashes = next == '-' ? _dashes + 1 : 0;

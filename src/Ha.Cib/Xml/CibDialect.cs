@@ -5,16 +5,18 @@ namespace Ha.InformationBase.Xml;
 /// <summary>The Pacemaker version that the written CIB XML targets.</summary>
 public enum CibDialect
 {
-    /// <summary>Names are written unchanged, with schema 3.10.</summary>
+    /// <summary>Option and role names are written as they are stored in the CIB, and the XML declares Pacemaker's
+    /// schema 3.10.</summary>
     AsWritten,
 
-    /// <summary>Pacemaker 2.1: its names for options and roles, schema 3.9, and a feature set that it
-    /// accepts.</summary>
+    /// <summary>The XML uses Pacemaker 2.1's names for options and roles, schema 3.9, and a feature set that Pacemaker
+    /// 2.1 accepts.</summary>
     Pacemaker21,
 }
 
-/// <summary>The Pacemaker version that is reported to resource agents. The version, the feature set and the output
-/// formats must all match one release, because agents check one and rely on the others.</summary>
+/// <summary>The Pacemaker release that HaCluster reports to resource agents. The version, the feature set and the
+/// tools' output formats must all belong to the same release, because an agent checks one of them and assumes the
+/// others.</summary>
 public static class EmulatedPacemaker
 {
     /// <summary>The version that the emulated Pacemaker tools report.</summary>

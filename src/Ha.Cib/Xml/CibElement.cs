@@ -18,12 +18,12 @@ internal sealed class CibElement(string name, Origin origin)
     /// <summary>The attributes, in document order.</summary>
     public KeyValuePair<string, string>[] Attributes { get; init; } = [];
 
-    /// <summary>The resource history, if this element was parsed directly into one. The element then has no attributes
-    /// or children.</summary>
+    /// <summary>The parsed content of an lrm_resource element that <see cref="PlainHistoryReader"/> read; otherwise
+    /// null. If it is set, the element has no attributes or children.</summary>
     public ResourceHistory? History { get; init; }
 
-    /// <summary>The history entry, if this element was parsed directly into one. The element then has no attributes or
-    /// children.</summary>
+    /// <summary>The parsed content of an lrm_rsc_op element that <see cref="PlainEntryReader"/> read; otherwise null.
+    /// If it is set, the element has no attributes or children.</summary>
     public HistoryEntry? Entry { get; init; }
 
     /// <summary>The child elements, in document order. Do not modify the list, which may be shared; use

@@ -15,11 +15,12 @@ internal static class CibSizeChecks
     // The limit for nodes times resources, since each resource may need a probe on each node.
     private const long MaxResourceNodePairs = 250_000;
 
-    // The limit for member pairs between consecutive resource sets, where each member is related to each member of the
-    // next set.
+    // The limit on the total number of resource pairs that the resource sets of all constraints produce. Each member of
+    // a set is paired with each member of the next set.
     private const long MaxPairs = 100_000;
 
-    // The limit for location constraints with rsc-pattern times resources.
+    // The limit on the number of location constraints with rsc-pattern multiplied by the number of resources. Each
+    // pattern is matched against every resource ID.
     private const long MaxMatches = 1_000_000;
 
     /// <summary>Checks all size limits.</summary>
@@ -91,7 +92,8 @@ internal static class CibSizeChecks
         return true;
     }
 
-    // In a sequential set, only the first or last member is related to the neighboring set.
+    // Returns how many members of a resource set are paired with the neighboring set. In a sequential set, that is only
+    // the first or last member.
     private static long WidthOf(ResourceSet set) => set.Sequential == false ? set.Members.Count : 1;
 
     private static string Named(Resource resource) =>

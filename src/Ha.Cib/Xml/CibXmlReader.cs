@@ -68,7 +68,8 @@ public static class CibXmlReader
         return new MemoryStream(System.Text.Encoding.UTF8.GetBytes(new string(' ', end) + text[end..]));
     }
 
-    /// <summary>Reads the CIB with the general XML parser only. The fast parser must give the same result.</summary>
+    /// <summary>Reads the CIB with <see cref="GeneralXmlSource"/>, bypassing the fast parser
+    /// <see cref="PlainXmlSource"/>. Both parsers must give the same result.</summary>
     internal static Cib? ReadWithGeneralParser(Stream stream, string file, DiagnosticList diagnostics)
     {
         try

@@ -7,7 +7,7 @@ internal abstract class CibXmlSource
     /// <summary>The maximum number of characters in a file; twice what 32 nodes with 2,000 resources need.</summary>
     public const int MaxCharacters = 96 * 1024 * 1024;
 
-    /// <summary>The maximum nesting depth of elements. A CIB needs 12.</summary>
+    /// <summary>The maximum nesting depth of elements. A real CIB is about 12 levels deep.</summary>
     public const int MaxDepth = 64;
 
     /// <summary>The maximum number of elements in a file.</summary>

@@ -44,8 +44,8 @@ public static class IntervalText
         _ => null,
     };
 
-    // Years and months have no fixed length, and Pacemaker counts them from 1970. Here a year is 365 days and a month
-    // is 30 days. "P10S" without the T is also accepted.
+    // Parses the part of an ISO 8601 duration after the "P". A year counts as 365 days and a month as 30 days, whereas
+    // Pacemaker uses their calendar lengths starting from 1970. "P10S" without the T is also accepted.
     private static bool TryParseDuration(ReadOnlySpan<char> text, out TimeSpan length)
     {
         length = default;

@@ -3,14 +3,13 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>Warns about cycles of mandatory order constraints, in which no resource can start first. Pacemaker
-/// schedules such a cluster anyway and its transition never completes, so a cycle is not an error here
-/// either.</summary>
+/// <summary>Warns about cycles of mandatory order constraints, in which no resource can start first. A cycle is only a
+/// warning, because Pacemaker also accepts such a CIB, although its transition never completes.</summary>
 internal static class OrderLoopChecks
 {
     private const int MaxShown = 12;
 
-    // The name prefix of the pseudo node that links two consecutive resource sets in the graph. No real ID starts with
+    // The name prefix of the artificial graph vertex that links two consecutive resource sets. No real ID starts with
     // this character.
     private const char Between = '\0';
 
@@ -18,8 +17,8 @@ internal static class OrderLoopChecks
     // Then needs only one of its predecessors (require-all=false).
     private sealed record Step(string First, string Then, OrderConstraint? Constraint, bool IsOneEnough = false);
 
-    /// <summary>Finds a cycle by topological sort (Kahn's algorithm): any node that is left over is on a cycle or
-    /// depends on one.</summary>
+    /// <summary>Finds a cycle in the graph of start orders by topological sort (Kahn's algorithm). Any vertex that is
+    /// left over is on a cycle or depends on one.</summary>
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
     {
         var steps = new List<Step>();
@@ -127,7 +126,8 @@ internal static class OrderLoopChecks
         }
     }
 
-    // Walks backward from a leftover node until a node repeats, which identifies the cycle.
+    // Reports a cycle. It is found by walking backward from a vertex that the topological sort left over, until a
+    // vertex repeats.
     private static void Report(
         List<Step> steps, Step start, Dictionary<string, int> before, DiagnosticList diagnostics)
     {

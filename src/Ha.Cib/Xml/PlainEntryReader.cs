@@ -4,14 +4,15 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
 
-/// <summary>The fast path for lrm_rsc_op elements, which make up about 90% of a large CIB. Parses each one directly
-/// from bytes into a history entry, without allocating an element, an attribute list, or duplicate or unused strings.
-/// Anything unusual (an unknown attribute, an entity, an invalid number) falls back to normal element parsing, which
-/// reports the errors.</summary>
+/// <summary>The fast parser for lrm_rsc_op elements, which make up about 90% of a large CIB. It converts each element
+/// directly from bytes to a history entry, without intermediate objects or duplicate strings. For anything unusual (an
+/// unknown attribute, an entity, an invalid number), the caller falls back to normal element parsing, which reports the
+/// errors.</summary>
 /// <param name="texts">The pool for attribute values.</param>
 internal sealed class PlainEntryReader(AsciiPool texts)
 {
-    // The digit counts that cannot overflow an int or the range of a time value in the CIB.
+    // The maximum numbers of digits in an integer attribute and in a time attribute. Values of this length cannot
+    // overflow when they are converted.
     private const int MaxDigits = 9;
     private const int MaxTimeDigits = 14;
 
@@ -27,13 +28,14 @@ internal sealed class PlainEntryReader(AsciiPool texts)
     private readonly int[] _starts = new int[s_names.Length];
     private readonly int[] _lengths = new int[s_names.Length];
 
-    // For each attribute: the bytes of its latest value including the closing quote, their length, and the string if
-    // one was created.
+    // A cache of each attribute's most recent value: its bytes including the closing quote, their length, and the
+    // string if one was created.
     private readonly byte[] _known = new byte[s_names.Length * KnownBytes];
     private readonly int[] _knownLengths = new int[s_names.Length];
     private readonly string?[] _latest = new string?[s_names.Length];
 
-    // Predicts the next attribute from the order in the previous entry. The last slot holds the first attribute.
+    // For each attribute, the attribute that followed it in the previous entry; that one is tried first. The extra last
+    // element predicts the first attribute of an entry.
     private readonly Field[] _next = new Field[s_names.Length + 1];
     private string _owner = "";
     private uint _found;
@@ -67,7 +69,7 @@ internal sealed class PlainEntryReader(AsciiPool texts)
         MigrateTarget,
     }
 
-    /// <summary>The bytes that every entry starts with.</summary>
+    /// <summary>The bytes that every lrm_rsc_op element starts with.</summary>
     public static ReadOnlySpan<byte> Prefix => "<lrm_rsc_op "u8;
 
     /// <summary>Parses the entry at the start of <paramref name="text"/>.</summary>
@@ -196,8 +198,8 @@ internal sealed class PlainEntryReader(AsciiPool texts)
         return at + 1 < text.Length && text[at] == '/' && text[at + 1] == '>' ? at + 2 : 0;
     }
 
-    // Most values equal those of the previous entry, so one comparison replaces the scan. Returns -1 if the value is
-    // not plain ASCII.
+    // Returns the length of the attribute value at the start of the text; -1 if the value is not plain ASCII. Most
+    // values equal those of the previous entry, so the cached value is compared first, which saves a scan.
     private int LengthOfValue(ReadOnlySpan<byte> text, Field field)
     {
         var known = _known.AsSpan((int)field * KnownBytes, KnownBytes);

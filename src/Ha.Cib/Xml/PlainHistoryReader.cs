@@ -13,7 +13,7 @@ internal sealed class PlainHistoryReader(AsciiPool texts, PlainEntryReader entry
 
     private static ReadOnlySpan<byte> End => "</lrm_resource>"u8;
 
-    /// <summary>The bytes that every resource history starts with.</summary>
+    /// <summary>The bytes that every lrm_resource element starts with.</summary>
     public static ReadOnlySpan<byte> Prefix => "<lrm_resource "u8;
 
     /// <summary>The position just after the most recently parsed history.</summary>
@@ -106,8 +106,9 @@ internal sealed class PlainHistoryReader(AsciiPool texts, PlainEntryReader entry
         return end >= 0 && rest[end] == '"';
     }
 
-    // Stores the value and advances the length. "besides" is the byte count of the leading space, the name, the equals
-    // sign and the quotes.
+    // Stores an attribute value and adds the attribute's size to "length". Returns false if the attribute was already
+    // set. The last parameter counts the bytes around the value: the leading space, the name, the equals sign and the
+    // quotes.
     private bool Take(ref string? into, ReadOnlySpan<byte> value, ref int length, int besides)
     {
         if (into is not null)

@@ -15,8 +15,8 @@ internal sealed class PlainXmlSource : CibXmlSource
     // The depth of lrm_resource, below cib, status, node_state, lrm and lrm_resources.
     private const int HistoryDepth = 5;
 
-    /// <summary>The bytes that stop the scan of a double-quoted value: the closing quote, and every byte that a plain
-    /// value cannot contain.</summary>
+    /// <summary>The bytes that stop the scan of a double-quoted attribute value: the closing quote, &lt;, &amp;, and
+    /// every byte that is not printable ASCII.</summary>
     internal static readonly SearchValues<byte> EndOfValue = EndOf('"');
 
     private static readonly SearchValues<byte> s_endOfSingle = EndOf('\'');

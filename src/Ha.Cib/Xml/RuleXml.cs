@@ -6,8 +6,9 @@ namespace Ha.InformationBase.Xml;
 /// <summary>Reads and writes rules and their expressions in CIB XML.</summary>
 internal static class RuleXml
 {
-    // A rule can include other rules by id-ref. Without a limit, a rule that includes itself would overflow the stack,
-    // and a chain of rules that each include the next one twice would grow exponentially.
+    // The limit on the id-ref links followed for one rule, which can include other rules that way. Without it, a rule
+    // that includes itself would overflow the stack. A chain of rules that each include the next one twice would also
+    // grow exponentially.
     private const int MaxReferences = 100;
 
     /// <summary>Reads a rule element, following its id-ref. Returns null if the reference is broken.</summary>
@@ -28,7 +29,8 @@ internal static class RuleXml
 
     private static Rule? Read(CibScope scope, CibElement written, int depth, ref int references)
     {
-        // Only references can nest rules deeper than the XML reader allows.
+        // Treat excessive nesting as too many references. The XML parser limits the depth of literal nesting, so only
+        // id-ref links can exceed it.
         references += depth > CibXmlSource.MaxDepth ? MaxReferences + 1 : written["id-ref"] is null ? 0 : 1;
         if (references > MaxReferences || scope.Resolve(written) is not { } element)
         {

@@ -83,7 +83,7 @@ internal static class ActivityTools
 
         if (options["status"] is { } asked)
         {
-            // DRBD's handler treats the node as reachable if the line ends in "ok".
+            // DRBD's fence-peer handler treats the node as reachable if the line ends in "ok".
             return ClusterTools.IsMember(context.Cib, asked)
                 ? new ToolStep.Print(
                     $"Controller on {asked} in state {(context.Cib.FindCoordinator()?.Name == asked ? "S_IDLE" : "S_NOT_DC")}: ok")

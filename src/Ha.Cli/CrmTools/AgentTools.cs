@@ -6,9 +6,9 @@ using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Cli.CrmTools;
 
-/// <summary>Implements the Pacemaker command-line tools that agents call, such as crm_attribute and cibadmin. They are
-/// links to <c>ha</c>, which dispatches on the name it was invoked under. They query the local daemon and make changes
-/// through the replicated log, like any other client.</summary>
+/// <summary>Implements the Pacemaker command-line tools that agents call, such as crm_attribute and cibadmin. Each tool
+/// is a link to the <c>ha</c> executable, which selects the tool by the name it was invoked under. The tools query the
+/// local daemon and make changes through the replicated log, like any other client.</summary>
 internal static class AgentTools
 {
     /// <summary>The timeout for the daemon's reply. It is short because the calling agent's own operation timeout is
@@ -38,7 +38,7 @@ internal static class AgentTools
         ["pacemakerd"] = new Tool(ClusterTools.DaemonOptions, ClusterTools.Daemon),
     };
 
-    /// <summary>The names of all tools.</summary>
+    /// <summary>The executable names of all emulated Pacemaker tools.</summary>
     public static IReadOnlyCollection<string> Names => s_tools.Keys;
 
     /// <summary>Returns a tool's options and the function that implements it.</summary>

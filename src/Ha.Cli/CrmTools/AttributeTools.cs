@@ -65,7 +65,8 @@ internal static class AttributeTools
         return OnNode(options, context, node ?? context.Node, name, lifetime is "forever", IsQuiet(options));
     }
 
-    // Handles --utilization. A capacity that an agent has set takes precedence over the one in the configuration file.
+    // Handles --utilization, which reads or sets a node's capacity. A value set with this option takes precedence over
+    // the one in the configuration file.
     private static ToolStep Capacity(ToolOptions options, ToolContext context, string node)
     {
         if ((options["name"] ?? options["attr-name"]) is not { Length: > 0 } name)
@@ -80,7 +81,8 @@ internal static class AttributeTools
             ?? options["default"];
         return (isChange, value) switch
         {
-            // A member that is not in the configuration yet gets a transient value, which lasts until it leaves.
+            // A node that is a member but is not in the configuration yet gets a transient value, which lasts until the
+            // node leaves the cluster.
             (true, _) => OnNode(
                 options, context, node, kept,
                 options["lifetime"] is not "reboot" && context.Cib.Configuration.Nodes.Any(known => known.Name == node),
@@ -145,8 +147,9 @@ internal static class AttributeTools
             : $"scope=status  name=fail-count-{resource} value={count}");
     }
 
-    /// <summary>Implements attrd_updater. Private attributes are stored like other transient attributes: visible on all
-    /// nodes at once, and removed when the node leaves.</summary>
+    /// <summary>Implements attrd_updater. The --private option has no effect: such an attribute is stored like any
+    /// other transient attribute, so it is visible on all nodes at once and is removed when its node leaves the
+    /// cluster.</summary>
     public static ToolStep Updater(ToolOptions options, ToolContext context)
     {
         if (options.Has("refresh"))
@@ -186,7 +189,8 @@ internal static class AttributeTools
         var step = Write(context, node, name, options.Has("delete") ? null : value, isPermanent: false);
         var delay = DelayOf(options["delay"]);
 
-        // The first value of an attribute is set without dampening, because there is no earlier value to flap with.
+        // The first value of an attribute is set at once. Dampening suppresses flapping between values, and there is no
+        // earlier value yet.
         var isKnown = Transient(context.Cib, node, name) is not null;
         return delay > 0 && value is not null && step is not ToolStep.Print && isKnown
             ? new ToolStep.Dampen(node, name, value, delay) : step;
@@ -258,7 +262,8 @@ internal static class AttributeTools
             : new ToolStep.Fail(ExitCode.NoSuchObject, $"the cluster has no option {name}");
     }
 
-    // Skip the log entry if the value is unchanged, because agents set the same value on every monitor.
+    // Returns the change that sets a node attribute. If the value is unchanged, nothing is written to the replicated
+    // log, because agents set the same value on every monitor.
     private static ToolStep Write(ToolContext context, string node, string name, string? value, bool isPermanent) =>
         Present(context.Cib, node, name, isPermanent) == value
             ? new ToolStep.Print("")

@@ -6,7 +6,7 @@ namespace Ha.Cli.CrmTools;
 /// <summary>An <see cref="XPathNavigator"/> wrapper that limits the number of steps of an XPath evaluation. A short
 /// expression with nested searches could otherwise take cubic time or worse.</summary>
 /// <param name="inner">The navigator to wrap.</param>
-/// <param name="budget">The remaining steps, shared by all clones.</param>
+/// <param name="budget">The remaining steps, shared by all copies of this navigator.</param>
 internal sealed class BoundedNavigator(XPathNavigator inner, BoundedNavigator.Budget budget) : XPathNavigator
 {
     // Reading this many characters of text counts as one step.
@@ -115,7 +115,7 @@ internal sealed class BoundedNavigator(XPathNavigator inner, BoundedNavigator.Bu
     {
         private long _left = steps;
 
-        /// <summary>Consumes steps.</summary>
+        /// <summary>Subtracts the given number of navigation steps from the budget.</summary>
         /// <exception cref="XPathException">The budget is exhausted.</exception>
         public void Take(long steps)
         {

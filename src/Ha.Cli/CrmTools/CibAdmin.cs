@@ -10,9 +10,9 @@ using static Ha.Cli.CrmTools.OptionValue;
 
 namespace Ha.Cli.CrmTools;
 
-/// <summary>Emulates cibadmin, which queries and edits the CIB as Pacemaker XML. An edit becomes the same kind of
-/// configuration change as <c>ha apply</c> makes. The functions have no side effects. Based on cibadmin(8) and on how
-/// DRBD's handler and agents call it.</summary>
+/// <summary>Emulates cibadmin, which queries and edits the CIB as Pacemaker XML. An edit results in a new configuration
+/// revision, just as <c>ha apply</c> does. The functions have no side effects. Based on cibadmin(8) and on how DRBD's
+/// fence-peer handler and resource agents call it.</summary>
 internal static class CibAdmin
 {
     private const string Schema = "Call failed: Update does not conform to the configured schema";
@@ -239,8 +239,8 @@ internal static class CibAdmin
     private static bool IsSame(XElement before, XElement after, string section) => XNode.DeepEquals(
         before.Element("configuration")?.Element(section), after.Element("configuration")?.Element(section));
 
-    // True if the edit changes a runtime override (a set with the ID prefix "live-"). Overrides are kept across
-    // configuration changes, so such an edit would be lost.
+    // True if the edit changes a runtime override: an attribute set whose ID starts with "live-", written by a command
+    // such as crm_resource --meta. A configuration change keeps the existing overrides, so such an edit would be lost.
     private static bool TouchesLive(XElement before, XElement after)
     {
         var (old, now) = (LiveOf(before), LiveOf(after));

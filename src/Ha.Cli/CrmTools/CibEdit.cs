@@ -10,7 +10,7 @@ namespace Ha.Cli.CrmTools;
 /// cibadmin(8) and on the responses of Pacemaker 2.1.</summary>
 internal static class CibEdit
 {
-    /// <summary>The maximum nesting depth of elements. A CIB needs 12.</summary>
+    /// <summary>The maximum nesting depth of elements. A real CIB is about 12 levels deep.</summary>
     private const int MaxDepth = 64;
 
     private static readonly string[] s_sections =
@@ -50,8 +50,8 @@ internal static class CibEdit
         }
     }
 
-    /// <summary>Returns the element for a --scope name, creating a valid configuration section that is missing. Returns
-    /// null for an unknown name.</summary>
+    /// <summary>Returns the CIB element that a --scope name refers to; null for an unknown name. If the name is a valid
+    /// configuration section that the CIB lacks, the section is created empty.</summary>
     public static XElement? Section(XElement cib, string? scope)
     {
         if (scope is null or "" or "all" or "cib")

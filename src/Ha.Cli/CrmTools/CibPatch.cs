@@ -6,9 +6,9 @@ using static Ha.Cli.CrmTools.OptionValue;
 
 namespace Ha.Cli.CrmTools;
 
-/// <summary>Creates and applies XML patches, as crm_diff writes them and cibadmin --patch reads them. DRBD's handler
-/// edits a copy of the CIB and submits the patch, which applies only if the CIB has not changed in the meantime. The
-/// format is Pacemaker 2.1's "diff", format 2.</summary>
+/// <summary>Creates and applies XML patches, as crm_diff writes them and cibadmin --patch reads them. DRBD's fence-peer
+/// handler edits a copy of the CIB and submits the patch, which applies only if the CIB has not changed in the
+/// meantime. The format is Pacemaker 2.1's "diff", format 2.</summary>
 internal static class CibPatch
 {
     private static readonly string[] s_version = ["admin_epoch", "epoch", "num_updates"];

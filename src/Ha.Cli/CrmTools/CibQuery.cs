@@ -10,8 +10,8 @@ namespace Ha.Cli.CrmTools;
 /// selects. The functions have no side effects. Based on cibadmin(8) and on how agents call it.</summary>
 internal static class CibQuery
 {
-    /// <summary>The step limit for XPath: 100 times the cost of searching for one attribute in a status with 10,000
-    /// operations.</summary>
+    /// <summary>The maximum number of navigation steps in one XPath evaluation. It is 100 times what a search for one
+    /// attribute needs in a CIB status with 10,000 operations.</summary>
     public const long MaxSteps = 50_000_000;
 
     private const int LongestPath = 4096;

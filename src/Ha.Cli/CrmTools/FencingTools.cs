@@ -6,8 +6,9 @@ using static Ha.Cli.CrmTools.OptionValue;
 
 namespace Ha.Cli.CrmTools;
 
-/// <summary>Emulates stonith_admin, which agents and DRBD's handler use to fence a node, wait for the result, and query
-/// the fencing history. The functions have no side effects. Based on stonith_admin(8) and on those callers.</summary>
+/// <summary>Emulates stonith_admin, which agents and DRBD's fence-peer handler use to fence a node, wait for the
+/// result, and query the fencing history. The functions have no side effects. Based on stonith_admin(8) and on those
+/// callers.</summary>
 internal static class FencingTools
 {
     /// <summary>The options of stonith_admin.</summary>

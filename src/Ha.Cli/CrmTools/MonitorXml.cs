@@ -11,7 +11,7 @@ namespace Ha.Cli.CrmTools;
 /// line, because agents parse the output line by line.</summary>
 internal static class MonitorXml
 {
-    // Written by hand, because an XmlWriter on a StringBuilder would declare the encoding as UTF-16.
+    // The XML declaration is a literal, because an XmlWriter on a StringBuilder would declare the encoding as UTF-16.
     private const string Declaration = "<?xml version=\"1.0\"?>\n";
 
     private static readonly XmlWriterSettings s_settings = new() { Indent = true, OmitXmlDeclaration = true };
@@ -70,7 +70,7 @@ internal static class MonitorXml
         return text.ToString();
     }
 
-    // DRBD's handler reads the quorum state from the current_dc line.
+    // DRBD's fence-peer handler reads the quorum state from the current_dc line.
     private static void WriteSummary(XmlWriter xml, ToolContext context)
     {
         var options = context.Cib.Configuration;
@@ -162,8 +162,8 @@ internal static class MonitorXml
         }
     }
 
-    // Uses only the latest result, since the resource may have recovered after an earlier failure. Agents check this
-    // flag to avoid replicating from a failed primary.
+    // True if the resource's latest operation failed. Earlier failures are ignored, because the resource may have
+    // recovered. Agents check the resulting "failed" attribute to avoid replicating from a failed primary.
     private static bool HasFailed(ResourceHistory history) => history.Entries
         .Where(entry => entry.Status != OperationStatus.Pending && entry.Operation != OperationName.Notify
             && !entry.Id.EndsWith("_last_failure_0", StringComparison.Ordinal))

@@ -6,8 +6,8 @@ using static Ha.Cli.CrmTools.OptionValue;
 
 namespace Ha.Cli.CrmTools;
 
-/// <summary>Emulates crm_ticket, which booth calls to grant and revoke this site's tickets and to store ticket
-/// attributes. The functions have no side effects. Based on crm_ticket(8) and on booth's calls.</summary>
+/// <summary>Emulates crm_ticket, which the booth ticket manager calls to grant and revoke this site's tickets and to
+/// store ticket attributes. The functions have no side effects. Based on crm_ticket(8) and on booth's calls.</summary>
 internal static class TicketTools
 {
     private const int NotWithoutForce = 4;

@@ -5,9 +5,9 @@ using Ha.InformationBase.Xml;
 
 namespace Ha.Cli.CrmTools;
 
-/// <summary>Handles the files of the emulated Pacemaker tools: those named by options, and CIB_file, which makes a tool
-/// work on a file instead of the cluster. They must be accessed with the caller's permissions, and so never by the
-/// daemon.</summary>
+/// <summary>Reads and writes the files of the emulated Pacemaker tools. These are the files named by options, and the
+/// file named by the CIB_file environment variable, which a tool uses instead of the cluster. The daemon never opens
+/// them, because they must be accessed with the caller's permissions.</summary>
 internal static class ToolFiles
 {
     private const string FileVariable = "CIB_file";
@@ -45,8 +45,9 @@ internal static class ToolFiles
         }
     }
 
-    /// <summary>Writes the edited XML to CIB_file if the step asks for that, and rejects cluster changes. Other steps
-    /// are returned unchanged.</summary>
+    /// <summary>Completes a tool that works on CIB_file instead of the cluster. A <see cref="ToolStep.Rewrite"/> is
+    /// written to that file, and a <see cref="ToolStep.Change"/> becomes an error. Any other outcome is returned
+    /// unchanged.</summary>
     public static ToolStep Write(ToolStep step)
     {
         switch (step)

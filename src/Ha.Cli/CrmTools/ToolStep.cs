@@ -24,13 +24,14 @@ internal abstract record ToolStep
     /// <summary>Writes the text to the file named by CIB_file.</summary>
     public sealed record Rewrite(string Text) : ToolStep;
 
-    /// <summary>Submits a fencing request and waits until the request with this ID completes. <c>Wanted</c> is null if
-    /// the request is already pending.</summary>
+    /// <summary>Submits a fencing request and waits until the request with this ID completes. If the change to submit
+    /// is null, the request is already pending and the tool only waits for it.</summary>
     public sealed record Fencing(CibChange? Wanted, string Id) : ToolStep;
 
-    /// <summary>Changes a node attribute after a dampening delay, together with the pending changes of other nodes.
-    /// With a delay of 0, changes it at once and discards any pending value.</summary>
-    /// <param name="Node">The node.</param>
+    /// <summary>Changes a node attribute after a dampening delay, as attrd_updater --delay does. The delayed values of
+    /// this attribute on other nodes take effect at the same time. A delay of 0 changes the attribute at once and
+    /// discards its delayed value.</summary>
+    /// <param name="Node">The name of the node that has the attribute.</param>
     /// <param name="Name">The attribute's name.</param>
     /// <param name="Value">The new value; null to delete the attribute.</param>
     /// <param name="Seconds">The delay in seconds.</param>
@@ -48,8 +49,8 @@ internal abstract record ToolStep
 /// agent.</param>
 internal sealed record ToolContext(Cib Cib, string Node, bool HasQuorum, string? Resource)
 {
-    /// <summary>Returns the built-in agents, whose rules a new configuration must pass before cibadmin sends it to the
-    /// cluster. Not needed when the tool works on a file.</summary>
+    /// <summary>Returns the catalog of built-in agents. cibadmin uses their checks to validate a new configuration
+    /// before sending it to the cluster. Not needed when the tool works on a file.</summary>
     public Func<AgentCatalog> Agents { get; init; } =
         static () => throw new InvalidOperationException("the tool was not given the built-in agents");
 

@@ -136,8 +136,8 @@ internal static class CapturedFrameView
         json.WriteBoolean("gratuitous", arp.Slice(14, 4).SequenceEqual(arp.Slice(24, 4)));
     }
 
-    // CARP shares VRRP's protocol number. Read as VRRPv2 type 1, its address count of 7 would need more than 36 bytes,
-    // so this combination identifies CARP.
+    // CARP uses the same IP protocol number and first byte (0x21) as VRRPv2. Its packets have 36 bytes and a 7 in byte
+    // 3. In VRRP that byte is the address count, and 7 addresses would not fit in 36 bytes.
     private static bool IsCarp(ReadOnlySpan<byte> payload) =>
         payload.Length == CarpBytes && payload[0] == 0x21 && payload[3] == CarpDigestWords;
 

@@ -8,9 +8,8 @@ namespace Ha.Cli.Text;
 /// <summary>Prints the errors and warnings of a configuration file, each with its source line.</summary>
 internal static class DiagnosticsText
 {
-    /// <summary>Prints diagnostics. Text mode shows each with its source line, and a summary if
-    /// <paramref name="always"/> is true. JSON mode prints one object, and only if <paramref name="always"/> is
-    /// true.</summary>
+    /// <summary>Prints diagnostics. In text mode, each is shown with its source line. The summary line (in JSON mode,
+    /// the whole reply) is printed only if <paramref name="always"/> is true.</summary>
     public static void Print(
         Invocation call, string path, IReadOnlyList<Diagnostic> diagnostics, bool always, string next = "")
     {

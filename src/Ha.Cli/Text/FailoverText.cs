@@ -9,7 +9,8 @@ namespace Ha.Cli.Text;
 /// <summary>Builds the result of <c>ha test failover</c>, as a JSON reply and as text.</summary>
 internal static class FailoverText
 {
-    /// <summary>The maximum number of findings listed for each kind.</summary>
+    /// <summary>The maximum number of entries listed for each kind of anomaly, such as lost rows, and for client
+    /// errors.</summary>
     private const int MaxNamed = 10;
 
     public static FailoverReply Of(WorkloadHistory history, WorkloadVerdict verdict, int? runExitCode) => new()

@@ -2,8 +2,8 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Cli.Text;
 
-/// <summary>Formats verdicts for <c>ha vrrp decode</c>: accept, accept+log:WHAT, accept (trailing ignored) or
-/// discard:WHY.</summary>
+/// <summary>Formats, for <c>ha vrrp decode</c>, whether a router would accept a packet. The forms are <c>accept</c>,
+/// <c>accept+log:MISMATCH</c>, <c>accept (trailing ignored)</c> and <c>discard:REASON</c>.</summary>
 internal static class VerdictText
 {
     public static string Of(in VrrpVerdict verdict)

@@ -5,8 +5,8 @@ using Ha.Engine.Views;
 
 namespace Ha.Engine.Membership;
 
-/// <summary>The open Akka associations of one membership actor system. <see cref="MeshTransport"/> gets this object
-/// from the system's setup.</summary>
+/// <summary>The open Akka.Remote associations (logical connections) of the actor system that runs Akka.Cluster.
+/// <see cref="MeshTransport"/> gets this object from that system's setup.</summary>
 /// <param name="self">The member name of that actor system.</param>
 /// <param name="send">Sends a message to a peer. Returns false if there is no connection.</param>
 internal sealed class AssociationTable(MemberName self, Func<LinkMember, EngineMessage, bool> send) : Setup

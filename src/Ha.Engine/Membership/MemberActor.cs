@@ -23,7 +23,7 @@ internal abstract record MemberMessage
     /// <summary>The IDs of the configured nodes have changed.</summary>
     public sealed record Nodes(ValueList<uint> Numbers) : MemberMessage;
 
-    /// <summary>A timer tick.</summary>
+    /// <summary>A periodic tick on which the actor rechecks its membership and retries joining.</summary>
     internal sealed record ReconcileTick : MemberMessage;
 }
 
@@ -44,16 +44,17 @@ internal interface IMemberEvents
 /// faster.</summary>
 internal sealed class MemberActor : UntypedActor, IWithTimers
 {
-    // The tick intervals: short until all nodes are members, long afterward.
+    // The tick interval until all nodes are members. The idle interval applies afterward.
     private static readonly TimeSpan s_busy = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_calm = TimeSpan.FromSeconds(1);
 
     // The time after which an unanswered join is retried, possibly through another peer.
     private static readonly TimeSpan s_joinTimeout = TimeSpan.FromSeconds(1);
 
-    // How long a peer may be missing from the member list before this daemon restarts its membership. The admitting
-    // member normally gossips a join within half a second. If it exits first, the news never arrives, because Akka
-    // accepts gossip only from known members.
+    // How long a peer that claims to be in this Akka cluster may be missing from the local member list. After that,
+    // this daemon restarts its membership. The member that admitted the peer normally gossips the join within half a
+    // second. If that member exits first, this daemon never learns of the join, because Akka accepts gossip only from
+    // known members.
     private static readonly TimeSpan s_gossipTimeout = TimeSpan.FromSeconds(3);
 
     private readonly SortedDictionary<uint, JoinStatus> _others = [];

@@ -9,8 +9,8 @@ namespace Ha.Engine.Membership;
 /// <param name="Count">The caller's sequence number for the association.</param>
 public readonly record struct AssociationId(MemberName Caller, MemberName Called, long Count);
 
-/// <summary>One end of an Akka association over the mesh. Messages can be lost when the underlying connections break;
-/// the association then closes, and Akka opens a new one.</summary>
+/// <summary>One end of an Akka association that runs over the engine's TLS connections. Messages can be lost when those
+/// connections break. The association then closes, and Akka opens a new one.</summary>
 internal sealed class MeshAssociation : AssociationHandle
 {
     /// <summary>The maximum number of messages buffered until Akka registers its reader, which it normally does at

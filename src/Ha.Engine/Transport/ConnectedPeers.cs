@@ -3,8 +3,8 @@ using Ha.Actors.Messaging;
 namespace Ha.Engine.Transport;
 
 /// <summary>Counts the inbound and outbound connections of each peer daemon, and drops duplicate messages. If a peer's
-/// host closes the last connection, the daemon has exited; a running daemon closes only one at a time and
-/// reconnects.</summary>
+/// host closes the last connection, the peer's daemon has exited. A running daemon would close only one connection at a
+/// time, and reconnect.</summary>
 internal sealed class ConnectedPeers(IMeshEvents events)
 {
     private readonly Lock _gate = new();

@@ -2,8 +2,8 @@ using System.Buffers.Binary;
 
 namespace Ha.Engine.Transport;
 
-/// <summary>The framing on a mesh connection: length, sequence number and payload. With several networks, each message
-/// arrives once per network, and the receiver uses the number to drop duplicates.</summary>
+/// <summary>The framing on a connection between two engines: length, sequence number and payload. With several
+/// networks, each message arrives once per network, and the receiver uses the number to drop duplicates.</summary>
 internal static class Frames
 {
     private const int HeaderBytes = 12;

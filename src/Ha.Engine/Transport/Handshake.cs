@@ -7,8 +7,8 @@ using Ha.Actors.Messaging;
 
 namespace Ha.Engine.Transport;
 
-/// <summary>Authenticates a mesh connection: mutual TLS 1.3 with the cluster key, followed by an exchange of node and
-/// process IDs.</summary>
+/// <summary>Authenticates a connection between two engines: mutual TLS 1.3 with the cluster key, followed by an
+/// exchange of node and process IDs.</summary>
 internal static class Handshake
 {
     /// <summary>The maximum duration of a handshake.</summary>

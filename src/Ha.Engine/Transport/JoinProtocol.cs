@@ -15,8 +15,9 @@ public static class JoinProtocol
     private const byte Ack = 6;
     private const int MaxAttempts = 5;
 
-    /// <summary>Requests the join data, trying the token's addresses in order. A slow failure is retried, because a
-    /// busy host may time out the first handshakes; a quick refusal is not.</summary>
+    /// <summary>Fetches the node list and the cluster key, trying the token's addresses in order. An attempt that runs
+    /// into the handshake timeout is retried, because a busy host may be too slow for the first handshakes. An attempt
+    /// that fails quickly is not retried.</summary>
     /// <param name="token">The join token.</param>
     /// <param name="keep">Saves the received data and returns an error message, or an empty string on success.</param>
     /// <param name="cancel">Cancels the request.</param>

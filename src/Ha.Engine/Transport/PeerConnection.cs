@@ -44,11 +44,11 @@ internal sealed class PeerConnection(
         Task.WhenAll(peer.Addresses.Select((address, network) =>
             Task.Run(() => MaintainConnection(address, network, cancel), CancellationToken.None)));
 
-    /// <summary>Queues a message on all open connections. Without a connection, the message is dropped unless it is
-    /// retained.</summary>
+    /// <summary>Queues a message on all open connections. If none is open, the message is dropped, unless it is
+    /// retained for the next connection.</summary>
     /// <param name="message">The encoded message.</param>
-    /// <param name="standing">The kind under which the message is retained and sent again on each new
-    /// connection.</param>
+    /// <param name="standing">The kind under which the message is retained and sent again on each new connection;
+    /// <see cref="RetainedKind.None"/> if it is not retained.</param>
     /// <returns>False if no connection is open.</returns>
     public bool Send(byte[] message, RetainedKind standing)
     {
@@ -205,8 +205,8 @@ internal sealed class PeerConnection(
         return true;
     }
 
-    // Reads from an outbound connection to detect its end. The only message that a peer sends here is its node list, if
-    // this node is not in it.
+    // Reads from an outbound connection to detect when it closes. A peer sends only one message on such a connection:
+    // its node list, if this node is not in that list.
     private Task Listen(SslStream stream, LinkMember program, CancellationToken cancel) =>
         Frames.Read(stream, (_, message) => events.OnMessage(program, message), cancel);
 
@@ -276,8 +276,8 @@ internal sealed class PeerConnection(
     }
 }
 
-/// <summary>The kinds of retained message. The latest message of each kind is sent first on every new
-/// connection.</summary>
+/// <summary>The kinds of message that are retained for new connections. The latest message of each kind is sent first
+/// on every new connection.</summary>
 internal enum RetainedKind
 {
     /// <summary>The message is not retained.</summary>

@@ -7,8 +7,9 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Engine.Transport;
 
-/// <summary>Accepts inbound connections from peers. Clients without the cluster key or an invitation fail the TLS
-/// handshake. Handshakes from unknown addresses share a few slots, so they cannot delay cluster nodes.</summary>
+/// <summary>Accepts inbound connections from peers. Clients without the cluster key or a join token fail the TLS
+/// handshake. Handshakes from unknown addresses share a few separate slots, so they cannot delay cluster
+/// nodes.</summary>
 internal sealed class PeerListener(MeshSettings settings, ConnectedPeers programs, IMeshEvents events) : IDisposable
 {
     private const int Backlog = 512;

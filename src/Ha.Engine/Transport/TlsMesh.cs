@@ -49,8 +49,8 @@ internal sealed class TlsMesh : IAsyncDisposable
         _doorway.Open(settings.Listen, _ended.Token);
         lock (_lanes)
         {
-            // Continue the sequence numbers of a readdressed node. It would drop messages with lower numbers as
-            // duplicates.
+            // Keep the message sequence numbers of a node whose address changed. That node would drop messages with
+            // lower numbers as duplicates.
             var numbers = _lanes.ToDictionary(lane => lane.Key, lane => lane.Value.Lane.Number);
             foreach (var (node, called) in _lanes.Where(lane => !settings.Peers.Contains(lane.Value.Peer)).ToList())
             {

@@ -11,18 +11,20 @@ public abstract record EngineMessage
     {
     }
 
-    /// <summary>A heartbeat with the sender's view of its peers. It is sent to every node periodically and whenever its
-    /// contents change.</summary>
+    /// <summary>A heartbeat that lists the peers with which the sender has contact. It is sent to every node
+    /// periodically and whenever its contents change.</summary>
     /// <param name="Sender">The sending daemon.</param>
     /// <param name="Number">The heartbeat's sequence number. A heartbeat that arrives after a later one is
     /// ignored.</param>
     /// <param name="Heard">The members whose heartbeats the sender receives.</param>
-    /// <param name="Mutual">The sender and those members that also receive its heartbeats.</param>
+    /// <param name="Mutual">The sender and the members with which it has two-way contact: each receives the other's
+    /// heartbeats.</param>
     /// <param name="Alive">The hosts that the sender can reach although it has no two-way contact with a daemon
     /// there.</param>
     /// <param name="Ring">The ID of the sender's view; null before its first view.</param>
-    /// <param name="Last">The number of the last message in this view: the last one ordered if the sender is the
-    /// leader, and otherwise the last one submitted. A receiver that has fewer has lost a message.</param>
+    /// <param name="Last">The sequence number of the sender's last multicast in this view. On the view's leader it is
+    /// the last one ordered, and on other members the last one submitted. A receiver with a lower count has lost a
+    /// message.</param>
     /// <param name="Broken">The ID of a view in which the sender lost a message. That view's leader must create a new
     /// one.</param>
     /// <param name="Led">The view, if the sender is its leader; otherwise null.</param>
@@ -31,8 +33,8 @@ public abstract record EngineMessage
         LinkMember Sender, long Number, ValueList<LinkMember> Heard, ValueList<LinkMember> Mutual,
         ValueList<uint> Alive, RingId? Ring, long Last, RingId? Broken, View? Led, bool IsLeaving) : EngineMessage
     {
-        /// <summary>Returns true if another heartbeat has the same contents, ignoring the counters and the view that
-        /// they refer to.</summary>
+        /// <summary>Returns true if another heartbeat has the same contents, ignoring <see cref="Number"/>,
+        /// <see cref="Last"/> and <see cref="Ring"/>.</summary>
         internal bool HasSameContent(Hello other) =>
             Sender == other.Sender && Broken == other.Broken && IsLeaving == other.IsLeaving
             && Led?.Ring == other.Led?.Ring && Heard == other.Heard && Mutual == other.Mutual && Alive == other.Alive;

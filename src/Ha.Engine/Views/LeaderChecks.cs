@@ -4,15 +4,15 @@ using Ha.InformationBase.Model;
 namespace Ha.Engine.Views;
 
 /// <summary>Chooses the leader of a view and determines which hosts are up. The view's leader orders the engine's
-/// messages and need not be the leader of the epoch.</summary>
+/// messages and need not be the leader of the epoch. A daemon's contacts are the peers with which it exchanges
+/// heartbeats in both directions.</summary>
 /// <remarks>
-/// <para>The daemon with two-way contact to the most votes leads. If a single link fails, a node that reaches both ends
-/// then leads and relays their messages, so no node is excluded.</para>
-/// <para>A tie goes to the daemon that already leads the most votes, and then to the lowest node ID. Daemons with the
-/// same inputs therefore choose the same leader, and a returning node does not displace it.</para>
+/// <para>The daemon whose contacts have the most votes becomes the leader. If a single link fails, a node that reaches
+/// both ends then leads and relays their messages, so no node is excluded.</para>
+/// <para>A tie goes to the daemon whose current view, if it leads one, has the most votes, and then to the lowest node
+/// ID. Daemons with the same inputs therefore choose the same leader, and a returning node does not displace it.</para>
 /// <para>While peers disagree about their contacts, the only candidates are this daemon and peers that already lead a
-/// view. Otherwise this daemon could wait forever for a peer that follows a leader which this daemon cannot
-/// reach.</para>
+/// view. Otherwise this daemon could wait forever for a peer whose own leader it cannot reach.</para>
 /// <para>A host counts as up if any member can reach it, even without a daemon. Otherwise a daemon restart would look
 /// like a host failure and cause immediate fencing.</para>
 /// <para>Unlike a Raft election, this choice needs no majority, and two leaders may exist at once. That is safe because
@@ -20,8 +20,8 @@ namespace Ha.Engine.Views;
 /// </remarks>
 internal static class LeaderChecks
 {
-    /// <summary>Returns the daemon that should lead: the one in contact with the most votes, then the one that already
-    /// leads the most votes, then the one with the lowest ID.</summary>
+    /// <summary>Returns the daemon that should lead the view: the one whose two-way contacts have the most votes. Ties
+    /// go to the daemon that already leads the view with the most votes, and then to the lowest ID.</summary>
     /// <param name="state">This engine's state.</param>
     /// <param name="isAgreed">True if all peers in two-way contact report the same contacts, so all will choose the
     /// same leader. If false, peers that lead no view are skipped, because they follow a leader that this daemon may
@@ -42,8 +42,8 @@ internal static class LeaderChecks
         return best.Member;
     }
 
-    /// <summary>Returns the configured hosts that are up: those that this daemon or any of its two-way contacts can
-    /// reach, with or without a daemon.</summary>
+    /// <summary>Returns the configured hosts that are up, with or without a running daemon. A host is up if this
+    /// daemon, or a peer that exchanges heartbeats with it, can reach the host.</summary>
     public static ValueList<uint> HostsOf(ViewState state)
     {
         var hosts = new SortedSet<uint>(state.Mutual.Select(member => member.NodeId));
@@ -57,8 +57,9 @@ internal static class LeaderChecks
         return hosts.Where(host => state.Nodes.Any(node => node.NodeId == host)).ToValueList();
     }
 
-    /// <summary>Returns the hosts that are up apart from the two-way contacts: their kernel responds, or traffic flows
-    /// in both directions to a daemon that is not yet such a contact.</summary>
+    /// <summary>Returns the hosts that are known to be up although their daemon is not in
+    /// <see cref="ViewState.Mutual"/>. Either the host's kernel has responded, or its daemon's heartbeat shows that it
+    /// can reach this node.</summary>
     public static ValueList<uint> OtherLiveHosts(ViewState state) => state.Alive.Keys
         .Concat(state.Peers.Where(peer => !state.IsMutual(peer.Value)
             && (peer.Value.Hello.Heard.Contains(state.Self) || peer.Value.Hello.Alive.Contains(state.Self.NodeId)))

@@ -19,8 +19,8 @@ namespace Ha.Engine.Views;
 /// </remarks>
 internal static class OrderMachine
 {
-    /// <summary>The maximum number of messages buffered for views that are not installed yet. If more arrive, they are
-    /// dropped and that view breaks once it is installed.</summary>
+    /// <summary>The maximum number of messages buffered for views that are not installed yet. Further messages are
+    /// dropped. The gap is detected after the view is installed, and a new view replaces it.</summary>
     private const int MaxBuffered = 256;
 
     public static ViewState OnMulticast(ViewState state, ReadOnlyMemory<byte> bytes, List<ViewEffect> effects)
@@ -36,7 +36,8 @@ internal static class OrderMachine
         return state with { Submitted = said };
     }
 
-    /// <summary>On the leader, orders a member's next message. A gap in the member's numbers breaks the view.</summary>
+    /// <summary>On the view's leader, assigns the next position to a member's multicast. A gap in the member's sequence
+    /// numbers marks the view as broken, so that a new view replaces it.</summary>
     public static ViewState OnOrderRequest(
         ViewState state, uint from, EngineMessage.OrderRequest say, List<ViewEffect> effects)
     {
@@ -53,8 +54,8 @@ internal static class OrderMachine
                 state with { Accepted = state.Accepted.SetItem(from, say.Number) }, sender, say.Bytes, effects);
     }
 
-    /// <summary>On a member, delivers the next ordered message. A gap in the leader's numbers breaks the
-    /// view.</summary>
+    /// <summary>On a member, delivers the next ordered message. A gap in the leader's sequence numbers marks the view
+    /// as broken, so that a new view replaces it.</summary>
     public static ViewState OnOrder(ViewState state, uint from, EngineMessage.Order order, List<ViewEffect> effects)
     {
         if (from != order.Ring.Representative || from == state.Self.NodeId || state.Broken == order.Ring)
@@ -90,8 +91,9 @@ internal static class OrderMachine
         return next;
     }
 
-    /// <summary>Compares a heartbeat's message count with the local one and breaks the view if messages are missing. No
-    /// later message would reveal a loss at the end.</summary>
+    /// <summary>Compares the multicast count in a heartbeat with the local count, and marks the view as broken if
+    /// messages are missing. This detects the loss of the latest messages, which leaves no gap in the sequence
+    /// numbers.</summary>
     public static ViewState CheckCount(ViewState state, EngineMessage.Hello hello)
     {
         if (state.View is not { } view || view.Ring == state.Broken)

@@ -109,7 +109,8 @@ public static class ViewMachine
             ? next : Evaluate(config, next, now, effects);
     }
 
-    /// <summary>Reevaluates the view if an ordering step has marked it as broken.</summary>
+    /// <summary>Reevaluates the view if <see cref="OrderMachine"/> has just marked it as broken because a message was
+    /// lost.</summary>
     private static ViewState EvaluateIfBroken(
         ViewConfig config, ViewState before, ViewState next, TimeSpan now, List<ViewEffect> effects) =>
         next.Broken == before.Broken ? next : Evaluate(config, next, now, effects);
@@ -200,8 +201,8 @@ public static class ViewMachine
             DisagreesSince = isAgreed ? null : state.DisagreesSince ?? now,
             EvaluatedAt = now,
         };
-        // Act once all contacts agree, or once they have disagreed for too long. A new engine waits briefly for peers
-        // before it forms a view alone.
+        // Choose a leader once all peers report the same two-way contacts, or once they have disagreed for too long. A
+        // newly started engine waits briefly for peers before it forms a view alone.
         var isReady = isAgreed ? state.View is not null || mutual.Count > 1 || state.Nodes.Count == 1
                 || now - state.StartedAt >= config.AgreementTimeout
             : now - state.DisagreesSince >= config.AgreementTimeout;
@@ -228,7 +229,8 @@ public static class ViewMachine
         };
     }
 
-    /// <summary>Creates a new view if the members or hosts have changed or the current view is broken.</summary>
+    /// <summary>On the leader, creates a new view if the members or hosts have changed, or if a message was lost in the
+    /// current view.</summary>
     private static ViewState Lead(ViewConfig config, ViewState state, TimeSpan now, List<ViewEffect> effects)
     {
         var hosts = LeaderChecks.HostsOf(state);

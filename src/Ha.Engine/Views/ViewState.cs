@@ -10,9 +10,9 @@ namespace Ha.Engine.Views;
 /// intervals.</param>
 public sealed record ViewConfig(TimeSpan HeartbeatInterval, TimeSpan LostAfter)
 {
-    /// <summary>How long an engine waits for its peers to report the same contacts. All peers detect a failed host
-    /// within one heartbeat interval of each other, so a longer disagreement is real, as with one broken
-    /// link.</summary>
+    /// <summary>How long an engine waits for its peers to report the same set of two-way contacts. All peers detect a
+    /// failed host within one heartbeat interval of each other. A longer disagreement therefore has a lasting cause,
+    /// such as one broken link.</summary>
     public TimeSpan AgreementTimeout => HeartbeatInterval * 1.5;
 
     /// <summary>How long a peer may be silent before its host is probed. The result then arrives before the peer is
@@ -40,12 +40,12 @@ public sealed record ViewState
     /// <summary>The time when the engine started.</summary>
     public required TimeSpan StartedAt { get; init; }
 
-    /// <summary>The daemons that are members of the Akka cluster. A peer counts as a two-way contact only if it is
-    /// listed here.</summary>
+    /// <summary>The daemons that are members of the Akka cluster. A peer's heartbeats count toward a view only if the
+    /// peer is listed here.</summary>
     public ValueList<LinkMember> Members { get; init; } = [];
 
-    /// <summary>The latest unexpired heartbeat of each other node, including daemons that are not members. Invariant:
-    /// the keys are configured nodes and never this node.</summary>
+    /// <summary>The latest unexpired heartbeat of each other node, by node ID, including daemons that are not members
+    /// of the Akka cluster. Invariant: the keys are configured nodes and never this node.</summary>
     public ImmutableSortedDictionary<uint, Peer> Peers { get; init; } = ImmutableSortedDictionary<uint, Peer>.Empty;
 
     /// <summary>The time when each host's kernel last responded. It shows that a host is up while its daemon is
@@ -57,8 +57,8 @@ public sealed record ViewState
     public ImmutableSortedDictionary<uint, TimeSpan> Stalled { get; init; } =
         ImmutableSortedDictionary<uint, TimeSpan>.Empty;
 
-    /// <summary>This daemon and the members with which it has two-way contact, sorted. Invariant: it always contains
-    /// <see cref="Self"/>.</summary>
+    /// <summary>This daemon and the members with which it exchanges heartbeats in both directions, sorted. Invariant:
+    /// it always contains <see cref="Self"/>.</summary>
     public ValueList<LinkMember> Mutual { get; init; } = [];
 
     /// <summary>The daemon that was last chosen to lead; null before the first choice.</summary>
@@ -71,12 +71,12 @@ public sealed record ViewState
     /// Invariant: while a view is marked here, no message is sent or delivered in it.</summary>
     public RingId? Broken { get; init; }
 
-    /// <summary>For each leader, the last of its views that this daemon left. That view is never installed
-    /// again.</summary>
+    /// <summary>The ID of the last view that this daemon left, by the node ID of the view's leader. Such a view is
+    /// never installed again.</summary>
     public ImmutableSortedDictionary<uint, RingId> Left { get; init; } = ImmutableSortedDictionary<uint, RingId>.Empty;
 
-    /// <summary>The time since which the two-way contacts have disagreed about their contacts; null while they
-    /// agree.</summary>
+    /// <summary>The time since which some peer in <see cref="Mutual"/> has reported a different set of two-way contacts
+    /// than this daemon; null while all agree.</summary>
     public TimeSpan? DisagreesSince { get; init; }
 
     /// <summary>The time of the last evaluation of peers and leader.</summary>
@@ -113,11 +113,12 @@ public sealed record ViewState
     /// <summary>The last heartbeat sent. If the contents change, a new one is sent immediately.</summary>
     public EngineMessage.Hello? LastHeartbeat { get; init; }
 
-    /// <summary>True if this daemon has had two-way contact with all configured nodes at once since it started. One of
-    /// two nodes is then quorate alone.</summary>
+    /// <summary>True if this daemon has been in two-way contact with all configured nodes at the same time since it
+    /// started. In a two-node cluster, it then keeps quorum even when it is alone.</summary>
     public bool HasSeenAll { get; init; }
 
-    /// <summary>True if a view is installed and not broken, so multicasts can be sent.</summary>
+    /// <summary>True if a view is installed and is not marked as <see cref="Broken"/>, so multicasts can be
+    /// sent.</summary>
     public bool CanSend => View is { } view && view.Ring != Broken;
 
     /// <summary>Returns true if the peer is a member and its heartbeat lists this daemon, which proves two-way

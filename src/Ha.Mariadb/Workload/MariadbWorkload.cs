@@ -53,7 +53,8 @@ public static class MariadbWorkload
     /// <summary>Returns the test table's name, qualified with its database.</summary>
     internal static string TableOf(WorkloadPlan plan) => $"`{plan.Database.Replace("`", "``", StringComparison.Ordinal)}`.{plan.Table}";
 
-    /// <summary>Connects to the writable server, or to the plan's host if it names only one.</summary>
+    /// <summary>Connects to the writable server among the hosts in <see cref="WorkloadPlan.Host"/>. A single host is
+    /// used even if it is read-only.</summary>
     /// <remarks>The port is probed only after a connection attempt has timed out, because the server counts connections
     /// without a handshake and eventually blocks the client's host.</remarks>
     /// <exception cref="OperationCanceledException">The time limit expired.</exception>
@@ -117,7 +118,7 @@ public static class MariadbWorkload
         using var deadline = new CancellationTokenSource(s_timeout, time);
         try
         {
-            // Probe the port once now. Until a probe has succeeded, it assumes a slow network and backs off to one
+            // Probe the port once now. Until its first success, PortProbe assumes a slow network and backs off to one
             // attempt per second.
             await probe.WaitUntilOpen(PortProbe.ParseEndpoint(plan.Host.Trim(), plan.Port), deadline.Token);
             var began = time.GetTimestamp();

@@ -2,7 +2,8 @@ namespace Ha.Node.Alerts;
 
 /// <summary>In-memory queue of alert events that may still have to be delivered. Every node keeps one, because any node
 /// can become the coordinator.</summary>
-/// <param name="past">Rebuilds events older than the queue; null on a node that keeps no history.</param>
+/// <param name="past">Rebuilds events that are older than those in the queue; null on a node that keeps no
+/// history.</param>
 internal sealed class AlertBacklog(AlertReplay? past)
 {
     /// <summary>Maximum number of events in memory (about 4 MB): enough for 1,000 resources to move twice.</summary>
@@ -16,7 +17,8 @@ internal sealed class AlertBacklog(AlertReplay? past)
     private long _above;
     private long _through;
 
-    /// <summary>Clears the queue and restarts it after the given log index.</summary>
+    /// <summary>Empties the queue. From then on it holds only the events of log entries after the given
+    /// index.</summary>
     public void ResetAfter(long index)
     {
         lock (_gate)
@@ -26,7 +28,7 @@ internal sealed class AlertBacklog(AlertReplay? past)
         }
     }
 
-    /// <summary>Appends the events of a log entry. The log entries since the previous call must have produced no
+    /// <summary>Appends the events of a log entry. The caller may skip log entries, but only those that produced no
     /// events.</summary>
     public void Add(long index, IEnumerable<AlertEntry> entries)
     {
@@ -44,8 +46,9 @@ internal sealed class AlertBacklog(AlertReplay? past)
         }
     }
 
-    /// <summary>Returns the number just before the first event at or after the given time, or the end of the queue if
-    /// there is no such event.</summary>
+    /// <summary>Returns the event number from which to resume in order to deliver every event at or after the given
+    /// time. This is one less than the first such event's number, or the end of the queue if there is no such
+    /// event.</summary>
     public long Before(DateTimeOffset at)
     {
         lock (_gate)
@@ -63,8 +66,8 @@ internal sealed class AlertBacklog(AlertReplay? past)
         }
     }
 
-    /// <summary>Returns the events after the given number, waiting until the queue has advanced past it. Events that
-    /// are no longer in memory are read from the history.</summary>
+    /// <summary>Returns the events numbered above <paramref name="number"/>, waiting for new log entries if there are
+    /// none yet. Events that are no longer in memory are read from the history.</summary>
     public async Task<AlertBatch> After(long number, CancellationToken cancel)
     {
         while (true)

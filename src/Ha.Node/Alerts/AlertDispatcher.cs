@@ -14,17 +14,20 @@ internal sealed record AlertCounts(string Alert, long Delivered, long Lost, int 
         new(Alert, Delivered + other.Delivered, Lost + other.Lost, Waiting + other.Waiting);
 }
 
-/// <summary>Sends the alerts configured in <c>alerts { }</c>. All nodes number events identically, and a
-/// <see cref="DeliveryCursor"/> in the replicated log records how far each recipient has been served. A new coordinator
-/// resumes delivery from that cursor.</summary>
+/// <summary>Sends the alerts configured in <c>alerts { }</c>. Only the coordinator sends them, but all nodes number the
+/// events identically. A <see cref="DeliveryCursor"/> in the replicated log records the last event handled for each
+/// recipient, and a new coordinator resumes from there.</summary>
+/// <remarks>An alert can be sent twice after a crash. The cursor is committed only after delivery, so if the
+/// coordinator crashes or loses quorum in between, the next coordinator sends the alert again. Both copies have the
+/// same <see cref="AlertNotification.Id"/>, which lets recipients detect the duplicate.</remarks>
 internal sealed class AlertDispatcher : IDisposable
 {
-    // The cursor also advances, every this many log entries, when there is nothing to send. A new coordinator then
-    // never has to search far back in the history.
+    // Even when there is nothing to send, the delivery cursor is advanced once per this many log entries. A new
+    // coordinator then never has to search far back in the history.
     private const int ChangesBetweenCursors = 500;
 
-    // Without a cursor, a new coordinator sends the events of this period, which its predecessor may not have
-    // delivered.
+    // If no delivery cursor is known, a new coordinator sends all events of this recent period, because the previous
+    // coordinator may not have delivered them.
     private static readonly TimeSpan s_resendWindow = TimeSpan.FromSeconds(5);
 
     private readonly AlertPorts _ports;
@@ -33,8 +36,8 @@ internal sealed class AlertDispatcher : IDisposable
     private readonly ConcurrentDictionary<string, AlertCounts> _counts = new(StringComparer.Ordinal);
     private readonly EventTimes _times = new();
 
-    // All cursors seen so far, merged. They are kept here because the CIB drops a node's cursor when the node is
-    // fenced, leaves or restarts.
+    // The merge of all delivery cursors seen so far. It is kept in memory because the CIB drops a node's cursor
+    // attribute when the node is fenced, shuts down or restarts.
     private DeliveryCursor? _cursor;
     private DispatchTerm? _term;
     private string? _predecessor;
@@ -47,7 +50,8 @@ internal sealed class AlertDispatcher : IDisposable
     /// <param name="receiver">Delivers notifications.</param>
     /// <param name="time">The clock.</param>
     /// <param name="log">Logs delivery problems.</param>
-    /// <param name="mark">Tries to store a cursor in this node's <see cref="DeliveryCursor.Attribute"/>.</param>
+    /// <param name="mark">Tries to commit a serialized delivery cursor to this node's
+    /// <see cref="DeliveryCursor.Attribute"/>.</param>
     public AlertDispatcher(
         AlertReplay? past, IAlertReceiver receiver, TimeProvider time, Action<string> log, Func<string, Task> mark) =>
         _ports = new AlertPorts(
@@ -62,8 +66,9 @@ internal sealed class AlertDispatcher : IDisposable
             .Select(all => all.Aggregate((one, other) => one.Plus(other))),
     ];
 
-    /// <summary>True while notifications are pending for a responsive recipient, but for at most 2 s after the first
-    /// such call. Polled during shutdown, because this node may be the last one that can deliver them.</summary>
+    /// <summary>True while shutdown should wait for pending notifications, because this node may be the last one that
+    /// can deliver them. Recipients that do not respond are ignored. It stays true for at most 2 s after it is first
+    /// polled.</summary>
     public bool IsFlushing
     {
         get
@@ -87,7 +92,7 @@ internal sealed class AlertDispatcher : IDisposable
     /// <param name="view">The cluster state after the changes.</param>
     /// <param name="changes">The committed changes, in log order.</param>
     /// <param name="now">This host's wall-clock time.</param>
-    /// <param name="behind">How far the cluster clock lags behind <paramref name="now"/>.</param>
+    /// <param name="behind">This host's wall clock minus the cluster clock, which timestamps the changes.</param>
     public void OnCommitted(
         Cib before, ReplicaView view, ValueList<CommittedChange> changes, DateTimeOffset now, TimeSpan behind = default)
     {
@@ -127,7 +132,8 @@ internal sealed class AlertDispatcher : IDisposable
         }
     }
 
-    /// <summary>Stops delivery for a clean shutdown and publishes the final cursor for the next coordinator.</summary>
+    /// <summary>Stops delivery for a clean shutdown and commits the final delivery cursor, from which the next
+    /// coordinator resumes.</summary>
     public Task Leave()
     {
         lock (_gate)
@@ -157,7 +163,8 @@ internal sealed class AlertDispatcher : IDisposable
         _cursor = null;
     }
 
-    // Handles a gap in the log entries seen by this daemon, which has just started or was disconnected for a long time.
+    // Handles log entries that this daemon never saw, because it has just started or was disconnected for a long time.
+    // The queue restarts after them, and the delivery cursors are read from the status.
     private void Skip(long index, Status status)
     {
         _ = HandOver();

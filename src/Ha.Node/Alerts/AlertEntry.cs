@@ -9,8 +9,8 @@ namespace Ha.Node.Alerts;
 /// the change.</param>
 /// <param name="Event">The event.</param>
 /// <param name="At">The time of the event by this host's clock.</param>
-/// <param name="Stamp">A Unix time in seconds that distinguishes this event from one with the same number in another
-/// cluster: the change's own timestamp or, failing that, the time at which the event's node became a member.</param>
+/// <param name="Stamp">A Unix time in seconds that keeps notification IDs unique across clusters. It is the change's
+/// timestamp or, if the change has none, the time at which the event's node became a member.</param>
 internal sealed record AlertEntry(long Number, AlertEvent Event, DateTimeOffset At, long Stamp)
 {
     /// <summary>The size of the range of event numbers reserved for each log entry.</summary>

@@ -12,7 +12,8 @@ namespace Ha.Node.Alerts;
 /// <param name="journal">Writes a line to the journal.</param>
 internal sealed class AlertReceivers(SecretStore secrets, Action<string> journal) : IAlertReceiver, IDisposable
 {
-    // The key under which the recipient is resolved along with the parameters. It cannot collide with a parameter name.
+    // A dummy parameter name under which the recipient is passed to the secret store together with the alert's
+    // parameters. The space keeps it from colliding with a real parameter name.
     private const string Recipient = "a recipient";
 
     private readonly WebhookReceiver _web = new();

@@ -5,11 +5,10 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Alerts;
 
-/// <summary>Alert delivery progress: the event number up to which recipients have been served, with separate numbers
-/// for recipients that lag. A cursor stays valid regardless of which node wrote it and when, so cursors can be
-/// merged.</summary>
+/// <summary>Records how far alert delivery has progressed. A recipient's position is the number of the last event
+/// handled for it. Positions only move forward, so cursors written by any node at any time can be merged.</summary>
 /// <param name="All">The position of every recipient not listed in <paramref name="Late"/>.</param>
-/// <param name="Late">The positions of lagging recipients, keyed by <see cref="NameOf"/>.</param>
+/// <param name="Late">The positions of the recipients that lag behind, keyed by <see cref="NameOf"/>.</param>
 internal sealed record DeliveryCursor(long All, ValueMap<long> Late)
 {
     /// <summary>The node attribute that stores the cursor.</summary>
@@ -17,10 +16,11 @@ internal sealed record DeliveryCursor(long All, ValueMap<long> Late)
 
     private const string FinalFlag = "last";
 
-    /// <summary>True if this is the final cursor of a node that has stopped delivering.</summary>
+    /// <summary>True if this is the final cursor of a coordinator that has stopped delivering. Its successor waits for
+    /// this cursor before it starts sending.</summary>
     public bool IsLast { get; init; }
 
-    /// <summary>Merges two cursors, taking the further position for each recipient.</summary>
+    /// <summary>Merges two cursors, taking the higher position for each recipient.</summary>
     public DeliveryCursor Merge(DeliveryCursor? other) => other is null ? this : Of(
         Math.Max(All, other.All),
         Late.Concat(other.Late).Select(way => way.Key).Distinct()
@@ -38,7 +38,8 @@ internal sealed record DeliveryCursor(long All, ValueMap<long> Late)
     public static string? TextOf(NodeState? node) =>
         node?.Attributes.SelectMany(set => set.Values).FirstOrDefault(pair => pair.Name == Attribute).Value;
 
-    /// <summary>Builds a cursor from the workers' positions, none of which may exceed <paramref name="all"/>.</summary>
+    /// <summary>Builds a cursor from each recipient's key and position. No position may exceed <paramref name="all"/>,
+    /// and only those below it are stored individually.</summary>
     public static DeliveryCursor Of(long all, IEnumerable<(string Name, long Handled)> ways) =>
         new(all, ways.Where(way => way.Handled < all).ToValueMap(way => way.Name, way => way.Handled));
 
@@ -61,6 +62,7 @@ internal sealed record DeliveryCursor(long All, ValueMap<long> Late)
     public static string NameOf(Alert alert, string recipient) => recipient.Length == 0 ? $"{alert.Id}/"
         : ($"{alert.Id}/{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(recipient)))[..8]}");
 
-    /// <summary>Returns the event number up to which the recipient with this key has been served.</summary>
+    /// <summary>Returns the number of the last event handled for the recipient with this key (see
+    /// <see cref="NameOf"/>).</summary>
     public long HandledBy(string way) => Late.TryGetValue(way, out var own) ? own : All;
 }

@@ -23,7 +23,7 @@ internal sealed class DeliveryWorker
     /// <param name="recipient">The recipient; empty if the alert has none.</param>
     /// <param name="handled">Delivery starts after this event number.</param>
     /// <param name="ports">The dependencies.</param>
-    /// <param name="term">Controls when the worker may send, and records its progress.</param>
+    /// <param name="term">The owner of this worker, which controls when it may send and records its progress.</param>
     public DeliveryWorker(Alert alert, string recipient, long handled, AlertPorts ports, DispatchTerm term)
     {
         (_alert, _recipient, _handled, _ports, _term) = (alert, recipient, handled, ports, term);
@@ -37,13 +37,14 @@ internal sealed class DeliveryWorker
         set => _alert = value;
     }
 
-    /// <summary>The number up to which every event has been delivered, dropped or filtered out.</summary>
+    /// <summary>The event number up to which every event has been delivered, dropped or filtered out.</summary>
     public long Handled => Volatile.Read(ref _handled);
 
     /// <summary>The number of events in memory that are pending for this recipient.</summary>
     public int Waiting => _ports.Backlog.Above(Handled).Count(entry => AlertChecks.IsSubscribed(_alert, entry.Event));
 
-    /// <summary>True if events are pending and the last attempt did not fail temporarily.</summary>
+    /// <summary>True if events are pending and the recipient is responsive, that is, the last attempt did not end in a
+    /// retryable error.</summary>
     public bool IsDelivering => !_isUnresponsive && Waiting > 0;
 
     /// <summary>Completes when the worker is closed and any delivery in progress has finished.</summary>
@@ -87,7 +88,7 @@ internal sealed class DeliveryWorker
         }
         catch (OperationCanceledException)
         {
-            // Closed: another node takes over, or the recipient was removed.
+            // The worker was closed, because another node takes over delivery or the recipient was removed.
         }
     }
 

@@ -16,8 +16,8 @@ internal sealed record AlertPorts(
     AlertBacklog Backlog, IAlertReceiver Receiver, TimeProvider Time, Action<string> Log, Func<string, Task> SaveCursor,
     Action<AlertCounts> Count, CancellationToken End);
 
-/// <summary>One period in which this node, as coordinator, delivers the cluster's alerts. Runs a worker for each
-/// recipient and publishes their progress as a cursor.</summary>
+/// <summary>One period in which this node, as coordinator, delivers the cluster's alerts. It is unrelated to a Raft
+/// term. Runs a worker for each recipient and commits their progress as a <see cref="DeliveryCursor"/>.</summary>
 internal sealed class DispatchTerm
 {
     /// <summary>How long a node that shuts down or hands over waits for deliveries in progress.</summary>
@@ -41,7 +41,7 @@ internal sealed class DispatchTerm
     /// <param name="ports">The dependencies.</param>
     /// <param name="view">The current cluster state.</param>
     /// <param name="from">The cursor from which to resume.</param>
-    /// <param name="predecessor">The previous coordinator, if it is still running and can publish a final cursor;
+    /// <param name="predecessor">The previous coordinator, if it is still running and can commit a final cursor;
     /// otherwise null.</param>
     public DispatchTerm(AlertPorts ports, ReplicaView view, DeliveryCursor from, string? predecessor)
     {
@@ -76,7 +76,7 @@ internal sealed class DispatchTerm
 
     /// <summary>Applies a new cluster state, which must still have alerts configured.</summary>
     /// <param name="view">The new state.</param>
-    /// <param name="known">Newly added recipients receive the events after this number.</param>
+    /// <param name="known">The event number after which delivery starts for newly added recipients.</param>
     public void Update(ReplicaView view, long known)
     {
         var isOther = !ReferenceEquals(view.Cib.Configuration, Cib.Configuration);
@@ -86,8 +86,8 @@ internal sealed class DispatchTerm
             ReconcileWorkers(view.Cib.Configuration, new DeliveryCursor(known, default));
         }
 
-        // Outside an active epoch, another node may have become coordinator. Delivery pauses until the next epoch
-        // settles that.
+        // Without an active epoch, another node may have become coordinator, so delivery pauses until this node is in
+        // an epoch again.
         if (view.IsActive)
         {
             _inEpoch.TrySetResult();
@@ -101,8 +101,8 @@ internal sealed class DispatchTerm
         }
     }
 
-    /// <summary>Handles a cursor published by a node. If it is the previous coordinator's, skips the events that node
-    /// has delivered.</summary>
+    /// <summary>Handles a delivery cursor that a node committed. If that node is the previous coordinator, the workers
+    /// skip the events that it has already delivered.</summary>
     public void OnCursor(string node, DeliveryCursor mark)
     {
         if (node != _predecessor)
@@ -121,8 +121,8 @@ internal sealed class DispatchTerm
         }
     }
 
-    /// <summary>Completes when the previous coordinator has handed over (or timed out) and this node is in an active
-    /// epoch.</summary>
+    /// <summary>Completes when the workers may send: the previous coordinator's final cursor has arrived (or the wait
+    /// for it timed out), and this node is in an active epoch.</summary>
     public async Task WaitUntilMaySend(CancellationToken cancel)
     {
         await _handedOver.WaitAsync(cancel);
@@ -158,7 +158,8 @@ internal sealed class DispatchTerm
         await _ports.SaveCursor((Cursor with { IsLast = true }).ToString());
     }
 
-    // Existing workers get the new alert settings, because the old settings may be why their deliveries were failing.
+    // Starts and stops workers to match the configured recipients. Existing workers get the new alert settings, because
+    // the old settings may be why their deliveries were failing.
     private void ReconcileWorkers(Configuration configuration, DeliveryCursor from)
     {
         var ways = ImmutableDictionary.CreateBuilder<string, DeliveryWorker>();

@@ -31,7 +31,7 @@ internal sealed record AlertNotification(
                 .SetItem(Prefix + "id", id));
     }
 
-    // Source: Pacemaker Explained, alerts.
+    // Builds the CRM_alert_* environment variables, as specified in "Pacemaker Explained", chapter "Alerts".
     private static ValueMap<string> VariablesOf(
         Alert alert, AlertEvent happened, string recipient, string nodeId, long sequence, DateTimeOffset at)
     {

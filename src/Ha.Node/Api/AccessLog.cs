@@ -31,8 +31,8 @@ internal sealed class AccessLog(Action<LogLevel, string> log, TimeProvider time)
             _ => "it is not known whether it was committed",
         }));
 
-    /// <summary>Logs a denial, at most once a minute for each principal, with the number of denials suppressed since
-    /// the last line.</summary>
+    /// <summary>Logs a denial, at most once a minute for each user. The message includes the number of denials
+    /// suppressed since the previous one.</summary>
     public void Refused(string principal, string text)
     {
         var more = 0;

@@ -19,8 +19,8 @@ internal enum AccessRole
     Admin,
 }
 
-/// <summary>Role-based access control, evaluated here once for each request. Roles are stored as cluster options, so
-/// they apply on every node, and an older daemon that does not support them still preserves them.</summary>
+/// <summary>Role-based access control for API requests. Role assignments are stored as cluster options, so they apply
+/// on every node. An older daemon that does not support roles still preserves these options.</summary>
 internal static class AccessRoles
 {
     /// <summary>The cluster options that assign roles, highest role first.</summary>

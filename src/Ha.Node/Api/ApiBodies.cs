@@ -10,8 +10,8 @@ internal static class ApiBodies
 {
     private static readonly SemaphoreSlim s_largeBodies = new(ApiLimits.MaxLongBodiesAtOnce);
 
-    /// <summary>Reads the request body and passes it to a handler. A large body occupies its slot until the handler
-    /// finishes.</summary>
+    /// <summary>Reads the request body and passes it to a handler. A large body counts toward
+    /// <see cref="ApiLimits.MaxLongBodiesAtOnce"/> until the handler finishes.</summary>
     /// <param name="context">The request.</param>
     /// <param name="maxBytes">The maximum body size in bytes.</param>
     /// <param name="work">The handler.</param>

@@ -14,11 +14,11 @@ using Microsoft.AspNetCore.Http;
 namespace Ha.Node.Api;
 
 /// <summary>Handles requests that change the cluster: an encoded change or a configuration file. Each change is first
-/// applied to a copy of the CIB and scheduled, with the same code that every node runs, so a change that this code
-/// cannot handle never enters the log.</summary>
+/// applied to a copy of the CIB, and the scheduler is run on the result. A change that would crash either step
+/// therefore never enters the replicated log.</summary>
 internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog log)
 {
-    /// <summary>The cluster time in Unix seconds.</summary>
+    /// <summary>This host's wall-clock time in Unix seconds.</summary>
     public long Now => now();
 
     private readonly SemaphoreSlim _slots = new(ApiLimits.MaxChangesAtOnce);
@@ -178,7 +178,8 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
                 moved = node.NextChange(cancel);
             }
 
-            // A caller that gave no expected revision must not get a revision conflict, so retry.
+            // Merging the cibadmin constraints made the change conditional on a revision, and that revision is
+            // outdated. The caller set no such condition and must not get a conflict, so retry.
             if (outcome is ChangeOutcome.Fail && tries < AgentTools.MaxAttempts
                 && change is CibChange.SetConfiguration { ExpectedRevision: null }
                 && AgentTools.IsRevisionConflict(whole, node.View.Cib.Revision))
@@ -191,8 +192,8 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         }
     }
 
-    // Merges in the configuration that cibadmin created. The merge is based on the current revision, so the change must
-    // expect that revision.
+    // Adds to a new configuration the constraints that were created with cibadmin, so that applying a file does not
+    // delete them. They are read from the current revision, so the change is made conditional on that revision.
     private CibChange WithCibadminEdits(CibChange change) =>
         change is CibChange.SetConfiguration { Reason: not EditedConfiguration.Source } set && node.View.IsActive
         && EditedConfiguration.UsesCibadmin(node.View.Cib.Configuration)

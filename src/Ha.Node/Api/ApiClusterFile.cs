@@ -25,8 +25,8 @@ internal sealed class ApiClusterFile(INodeGateway node)
             ? cib.SourceText
             : cib.Revision == 0 ? "" : ClusterFileWriter.Write(EncodedCibCache.For(role, cib).Configuration);
 
-    // A file that uses includes or environment variables would mean something different here, so its original text is
-    // not used.
+    // True if the file can be parsed on its own. A file with includes or environment variables cannot be, so its
+    // original text could not be posted back.
     private static bool IsSelfContained(string text) => text.Length > 0
         && ClusterFileReader.ReadText(text, agents: BuiltInAgents.Catalog.Validation).Configuration is not null;
 }

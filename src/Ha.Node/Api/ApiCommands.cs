@@ -7,9 +7,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Api;
 
-/// <summary>Handles POST /v1/command: runs a read-only command line inside the daemon. The body is "color" or an empty
-/// string, followed by the arguments, all separated by NUL bytes. The response has the same format as that of POST
-/// /v1/tool. Other commands are refused, and the client then starts the full <c>ha</c> executable.</summary>
+/// <summary>Handles POST /v1/command: runs a read-only command line inside the daemon, so that the native front end
+/// (ha-front) need not start the full <c>ha</c> executable. The body is "color" or an empty string, followed by the
+/// arguments, all separated by NUL bytes. See <see cref="Send"/> for the response format. Other commands are refused,
+/// and ha-front then runs <c>ha</c> itself.</summary>
 internal static class ApiCommands
 {
     public static Task Run(HttpContext context) => ApiBodies.With(context, ApiLimits.MaxToolBytes, Run);

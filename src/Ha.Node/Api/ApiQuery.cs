@@ -7,7 +7,7 @@ namespace Ha.Node.Api;
 /// <summary>Parses a request's query parameters and records the first error.</summary>
 internal sealed class ApiQuery(IQueryCollection query)
 {
-    // A century in milliseconds, which exceeds any valid duration.
+    // The largest accepted number: a century in milliseconds, which exceeds any valid duration or Unix timestamp.
     private const long MaxNumber = 100L * 366 * 24 * 3600 * 1000;
 
     /// <summary>The first error, or empty if there is none.</summary>

@@ -13,8 +13,8 @@ using Microsoft.AspNetCore.Routing;
 
 namespace Ha.Node.Api;
 
-/// <summary>The routes of the HTTP API. Responses are views of the committed state, and every modification goes through
-/// the replicated log.</summary>
+/// <summary>The routes of the HTTP API. Responses are computed from the committed state, and every modification goes
+/// through the replicated log.</summary>
 internal sealed class ApiRoutes
 {
     private readonly INodeGateway _node;

@@ -83,7 +83,8 @@ internal sealed class ApiServer : IAsyncDisposable
         File.Delete(_socket);
     }
 
-    /// <summary>Writes a JSON response once a response slot is free.</summary>
+    /// <summary>Writes a JSON response. Waits first if too many responses are already in progress (see
+    /// <see cref="ConcurrencyLimiter"/>).</summary>
     internal static Task Write<T>(HttpContext context, T reply, JsonTypeInfo<T> type,
         int status = StatusCodes.Status200OK) =>
         ConcurrencyLimiter.WithSlot(context, () => WriteNow(context, reply, type, status));

@@ -7,9 +7,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Api;
 
-/// <summary>Handles POST /v1/tool: runs an agent tool such as crm_attribute inside the daemon. The body holds the tool
-/// name, the calling resource instance and the arguments, separated by NUL bytes. The response is a line with the exit
-/// code and the length of stdout in bytes, then stdout, then stderr.</summary>
+/// <summary>Handles POST /v1/tool: runs one of the emulated Pacemaker tools that agents call, such as crm_attribute,
+/// inside the daemon. The body holds the tool name, the calling resource instance and the arguments, separated by NUL
+/// bytes. The response is a line with the exit code and the length of stdout in bytes, then stdout, then
+/// stderr.</summary>
 internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
 {
     private readonly PendingAttributes _pending = new(node, changes);
@@ -35,8 +36,8 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
 
         if (ToolFiles.AreNeeded(name, options) || ToolFencing.IsLong(name, options))
         {
-            // On refusal, the front-end client executes the full ha program, which reads files with the caller's
-            // permissions and can wait for a long time.
+            // This call reads files or may block for a long time, so the daemon refuses it. The client (ha-front) then
+            // runs the full ha executable, which has the caller's file permissions.
             await ApiServer.Refuse(
                 context, StatusCodes.Status409Conflict, ExitCode.BadData, "this is for the program that asks");
             return;
@@ -97,7 +98,8 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
             return new ToolStep.Fail(ExitCode.NotPermitted, refusal);
         }
 
-        // Set the value immediately if any node runs the first release, whose coordinator ignores dampened values.
+        // Set the value immediately if there is no delay or the attribute is being deleted. Also do so if any node runs
+        // the first release of ha, which ignores dampened values when it is the coordinator.
         if (step is not { Seconds: > 0, Value: { } value } || NodeBuild.OfFirstRelease(node.View.Cib) is not null)
         {
             var forgotten = await Set(later, null);

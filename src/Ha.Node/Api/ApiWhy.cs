@@ -75,7 +75,8 @@ internal sealed class ApiWhy(INodeGateway node, PlanCache plans, Func<long> now)
                 context, at is null ? why : why with { At = at, Next = [] }, ReplyJson.Default.WhyReply);
     }
 
-    // For a clone, the agent's notes are stored under the ID of the cloned resource.
+    // Returns the ID of the cloned resource if the name is a clone, and otherwise the name itself. Agents' messages are
+    // stored under that ID.
     private static string MemberOf(Cib cib, string name) =>
         cib.Configuration.Resources.OfType<Clone>().FirstOrDefault(clone => clone.Id == name) is { } found
             ? found.Child.Id : name;

@@ -62,7 +62,8 @@ internal static class ChangeStamping
         ? $"'{NameChecks.ForDisplay(name)}' cannot be a name: {problem}"
         : null;
 
-    // A node that has joined appears in the status before it is added to the configuration.
+    // Also accepts a node that appears only in the status, as a node does after it has joined but before it is added to
+    // the configuration.
     private static string? ValidateNode(Cib cib, string name) =>
         cib.Configuration.Nodes.Any(node => node.Name == name) || cib.Status.Find(name) is not null
             ? null

@@ -10,7 +10,8 @@ internal static class ConcurrencyLimiter
     private static readonly SemaphoreSlim s_ofRoot = new(ApiLimits.MaxResponsesAtOnce);
     private static readonly SemaphoreSlim s_ofOthers = new(ApiLimits.MaxResponsesAtOnce);
 
-    /// <summary>Waits for a free slot and runs the callback in it.</summary>
+    /// <summary>Runs the callback once fewer than <see cref="ApiLimits.MaxResponsesAtOnce"/> responses are in
+    /// progress.</summary>
     public static async Task WithSlot(HttpContext context, Func<Task> answer)
     {
         var places = ApiServer.PeerOf(context) is { UserId: 0 } ? s_ofRoot : s_ofOthers;

@@ -6,7 +6,7 @@ using Ha.Resources.Linux.Cgroups;
 
 namespace Ha.Node.Api;
 
-/// <summary>The API's only access to the running node.</summary>
+/// <summary>The interface through which API handlers, metrics and built-in agents access the running node.</summary>
 internal interface INodeGateway
 {
     /// <summary>The latest committed state.</summary>
@@ -26,7 +26,8 @@ internal interface INodeGateway
     IReadOnlyList<EventReply> EventsAfter(long after);
 
     /// <summary>Queries the node's history.</summary>
-    /// <param name="stream">One of <see cref="Events.HistoryStreams"/>.</param>
+    /// <param name="stream">The kind of record to query: one of the constants in
+    /// <see cref="Events.HistoryStreams"/>.</param>
     /// <param name="query">The query.</param>
     /// <param name="cancel">Cancels the query.</param>
     Task<HistoryAnswer> QueryHistory(string stream, HistoryQuery query, CancellationToken cancel);

@@ -58,7 +58,7 @@ internal sealed class PendingAttributes(INodeGateway node, ApiChanges changes)
     }
 
     // Commits the buffered changes once an epoch is active. A permanent attribute is skipped if it was changed in the
-    // meantime, because the value from the quorate partition takes precedence.
+    // meantime, because a value committed by the partition that had quorum takes precedence.
     private async Task Flush(string principal)
     {
         while (true)

@@ -3,8 +3,8 @@ using Ha.Policy;
 
 namespace Ha.Node.Api;
 
-/// <summary>Caches the scheduler's plan for the latest state and the current second, so that concurrent requests
-/// compute it only once.</summary>
+/// <summary>Caches the scheduler's plan, so that concurrent requests compute it only once. The plan is reused while the
+/// cluster state and the time in seconds are unchanged.</summary>
 internal sealed class PlanCache
 {
     private readonly Lock _gate = new();

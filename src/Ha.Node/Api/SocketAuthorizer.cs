@@ -15,14 +15,15 @@ namespace Ha.Node.Api;
 /// <param name="log">Logs denials; may be null.</param>
 internal sealed class SocketAuthorizer(IAccounts accounts, int ownUserId, AccessLog? log = null)
 {
-    /// <summary>The key of the connection item that holds the <see cref="PeerCredentials"/>.</summary>
+    /// <summary>The key in the connection's <c>Items</c> under which the <see cref="PeerCredentials"/> are
+    /// stored.</summary>
     public const string PeerItem = "peer";
 
-    /// <summary>The key of the connection item that holds a function from the configuration to the client's
-    /// role.</summary>
+    /// <summary>The key in the connection's <c>Items</c> under which a function is stored that returns the client's
+    /// role for a given configuration.</summary>
     public const string RoleItem = "role";
 
-    /// <summary>The key of the connection item that holds the socket path.</summary>
+    /// <summary>The key in the connection's <c>Items</c> under which the socket path is stored.</summary>
     public const string SocketItem = "socket";
 
     private readonly Lock _gate = new();

@@ -15,8 +15,8 @@ internal static class AgentInspection
 {
     private const int MaxConcurrentQueries = 4;
 
-    /// <summary>Returns the file with this host's diagnostics added. As with any other error, an error found here makes
-    /// the configuration unusable.</summary>
+    /// <summary>Returns the parsed file with the diagnostics from this host added. If any of them is an error, the
+    /// result contains no configuration.</summary>
     /// <param name="read">The parsed file; returned unchanged if it already has errors.</param>
     /// <param name="settings">Provides the agent directories.</param>
     /// <param name="cancel">Cancels the agent queries.</param>
@@ -42,8 +42,8 @@ internal static class AgentInspection
         return new ClusterFile(isWrong ? null : configuration, [.. read.Diagnostics, .. found]);
     }
 
-    // Runs the built-in agents' host checks. They are skipped without root, and on a host that is not a cluster node
-    // and so runs no databases.
+    // Runs the built-in agents' checks of this host, such as database prerequisites. They are skipped if the user is
+    // not root or the host is not a cluster node.
     private static async Task<IReadOnlyList<Diagnostic>> InspectHost(
         Configuration configuration, List<Primitive> primitives, SecretStore secrets, string self,
         CancellationToken cancel)
@@ -146,7 +146,8 @@ internal static class AgentInspection
         }
     }
 
-    // Skipped for non-root users, who cannot read the secret store.
+    // Warns about parameters that refer to a secret that this host does not have. Skipped for non-root users, who
+    // cannot read the secret store.
     private static IReadOnlyList<Diagnostic> MissingSecrets(Primitive primitive, SecretStore secrets)
     {
         var diagnostics = new DiagnosticList();

@@ -125,8 +125,8 @@ internal static class ClusterCommands
         return command;
     }
 
-    // Starts ha.service and waits for the daemon, so that it is up when the next node joins. A non-default node.conf
-    // indicates a test setup, for which the service is not started.
+    // Starts ha.service and waits for the daemon, so that it is up when the next node joins. Returns a status message
+    // for the user. The service is not started if node.conf has a non-default path, which indicates a test setup.
     private static async Task<string> StartDaemon(Invocation call, string config, CancellationToken cancel)
     {
         if (config != NodeFile.DefaultPath || !await UnitStart.EnableAndRestart(cancel))

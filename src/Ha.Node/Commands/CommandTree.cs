@@ -15,8 +15,8 @@ namespace Ha.Node.Commands;
 /// directory also use the node's settings, secrets or agents.</summary>
 internal static class CommandTree
 {
-    // The daemon builds the tree once. The global options are static and keep a reference to every tree that they were
-    // added to, so each further tree would leak about 120 KB.
+    // The command tree for command lines that run inside the daemon. It is built only once, because the static global
+    // options keep a reference to every tree that they were added to. Each further tree would leak about 120 KB.
     private static readonly Lazy<CommandRoot> s_inProcessTree = new(Build);
 
     /// <summary>Runs a command line on the console and returns its exit code.</summary>

@@ -13,7 +13,8 @@ namespace Ha.Node.Commands;
 /// embedded engine then propagates to the other nodes.</summary>
 internal static class MembershipCommands
 {
-    /// <summary>Creates <c>ha node add</c>, which adds and invites a node.</summary>
+    /// <summary>Builds the <c>ha node add</c> command, which adds a node to the node list and prints its join
+    /// token.</summary>
     public static Command Add()
     {
         var node = new Argument<string>("node") { Description = "NAME=ADDRESS; the name alone invites a node of the cluster once more" };
@@ -43,7 +44,7 @@ internal static class MembershipCommands
         return command;
     }
 
-    /// <summary>Creates <c>ha node remove</c>, which removes a node permanently.</summary>
+    /// <summary>Builds the <c>ha node remove</c> command, which removes a node permanently.</summary>
     public static Command Remove()
     {
         var name = Arguments.Name("node", "The node");

@@ -11,7 +11,8 @@ internal sealed class ChangeJournal
     /// <summary>The snapshot interval, which bounds the number of changes replayed to reach a past state.</summary>
     private const int ChangesBetweenSnapshots = 250;
 
-    // If the history does not drain the buffer and it exceeds this size, it is replaced by a snapshot.
+    // The maximum number of buffered records. If the history writer falls this far behind, the buffer is discarded and
+    // a CIB snapshot takes its place.
     private const int Limit = 4000;
 
     private readonly Lock _gate = new();
@@ -24,7 +25,7 @@ internal sealed class ChangeJournal
     /// <param name="view">The state after the changes.</param>
     /// <param name="changes">The changes, in log order.</param>
     /// <param name="at">The current wall-clock time.</param>
-    /// <param name="behind">How far the cluster clock lags behind the wall clock.</param>
+    /// <param name="behind">This host's wall clock minus the cluster clock, which timestamps the changes.</param>
     public void Add(
         ReplicaView view, ValueList<CommittedChange> changes, DateTimeOffset at, TimeSpan behind = default)
     {
@@ -54,8 +55,8 @@ internal sealed class ChangeJournal
         }
     }
 
-    /// <summary>Returns the steps above the given number, oldest first, and drops the older ones, which the caller has
-    /// already stored.</summary>
+    /// <summary>Returns the buffered changes and snapshots numbered above <paramref name="number"/>, oldest first.
+    /// Drops the older ones, which the caller has already stored.</summary>
     public IReadOnlyList<PastStep> After(long number)
     {
         List<Step> found;
@@ -82,6 +83,7 @@ internal sealed class ChangeJournal
         ];
     }
 
-    // A change is numbered 2 * its log index, and a snapshot taken after it 2 * index + 1.
+    // One buffered record: either a change or a CIB snapshot. A change is numbered 2 * its log index, and a snapshot
+    // taken after it 2 * index + 1.
     private sealed record Step(long Number, DateTimeOffset At, CibChange? Change, Cib? Snapshot);
 }

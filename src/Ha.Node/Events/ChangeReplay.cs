@@ -5,22 +5,25 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Events;
 
-/// <summary>Rebuilds the CIB by replaying the history's changes on top of a snapshot.</summary>
+/// <summary>Rebuilds the CIB from the history by applying recorded changes to a snapshot. A step
+/// (<see cref="PastStep"/>) is one such record: a snapshot or a change.</summary>
 internal sealed class ChangeReplay
 {
     private long _next;
 
-    /// <summary>The CIB after the last applied step; null before the first snapshot.</summary>
+    /// <summary>The CIB after the last applied snapshot or change; null before the first snapshot.</summary>
     public Cib? Cib { get; private set; }
 
-    /// <summary>The error if a step could not be decoded; otherwise empty.</summary>
+    /// <summary>The error if a recorded snapshot or change could not be decoded; otherwise empty.</summary>
     public string Error { get; private set; } = "";
 
-    /// <summary>True if the step is the change that directly follows the last applied step.</summary>
+    /// <summary>True if the record is a change that directly follows the last applied snapshot or change, with no
+    /// gap.</summary>
     public bool IsNext(PastStep step) => Cib is not null && !step.IsWhole && step.Number == _next;
 
-    /// <summary>Applies a step: any snapshot, or a change that directly follows the last applied step.</summary>
-    /// <returns>The applied change; null for a snapshot or a step that was skipped.</returns>
+    /// <summary>Applies a history record. A snapshot is always loaded. A change is applied only if it directly follows
+    /// the last applied record.</summary>
+    /// <returns>The applied change; null for a snapshot or a skipped change.</returns>
     public CommittedChange? Play(PastStep step)
     {
         try

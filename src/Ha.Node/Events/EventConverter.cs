@@ -41,7 +41,7 @@ internal static class EventConverter
         Why = kept.Why,
     };
 
-    // Avoids splitting a surrogate pair.
+    // Truncates a long text without splitting a surrogate pair.
     private static string Truncate(string text) => text.Length <= MaxTextLength
         ? text
         : $"{text[..(char.IsHighSurrogate(text[MaxTextLength - 1]) ? MaxTextLength - 1 : MaxTextLength)]}...";

@@ -15,8 +15,9 @@ internal sealed class EventLog
     /// <summary>The maximum number of events in memory.</summary>
     public const int Limit = 10_000;
 
-    /// <summary>The size of the range of event numbers reserved for each log entry. An event's number is the log index
-    /// times this, plus its position, and so is the same on every node and across restarts.</summary>
+    /// <summary>The size of the range of event numbers reserved for each log entry. An event's number is its log index
+    /// times this constant, plus its position among that entry's events. The number is therefore the same on every node
+    /// and across restarts.</summary>
     public const long NumbersPerChange = 10_000;
 
     private readonly Lock _gate = new();
@@ -47,7 +48,7 @@ internal sealed class EventLog
     /// <param name="at">The current wall-clock time. Old changes that are replayed at startup keep their own
     /// timestamps.</param>
     /// <param name="before">The status before the changes; null if unknown.</param>
-    /// <param name="behind">How far the cluster clock lags behind the wall clock.</param>
+    /// <param name="behind">This host's wall clock minus the cluster clock, which timestamps the changes.</param>
     public void Add(
         ValueList<CommittedChange> changes, DateTimeOffset at, Status? before = null, TimeSpan behind = default)
     {
@@ -104,8 +105,8 @@ internal sealed class EventLog
         }
     }
 
-    /// <summary>Inserts events that peers supplied for a period when this node was offline, if they fall within the
-    /// range held in memory.</summary>
+    /// <summary>Inserts events that this node missed while it was offline and has since received from its peers. Events
+    /// outside the range held in memory are ignored.</summary>
     public void Backfill(IEnumerable<EventReply> told)
     {
         lock (_gate)
@@ -170,8 +171,8 @@ internal sealed class EventLog
         _ => OfOperations(committed.Change),
     };
 
-    // A probe found the resource running. If two copies are later stopped, this event explains where the second came
-    // from.
+    // True if a probe found the resource already running. This is reported as an event, so that it is clear where a
+    // second copy came from if the cluster later stops both.
     private static bool IsFoundRunning(CibChange.RecordResult result) => result is
     {
         Failure: null,

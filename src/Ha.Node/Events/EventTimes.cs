@@ -6,8 +6,9 @@ namespace Ha.Node.Events;
 /// at startup.</summary>
 internal sealed class EventTimes
 {
-    // A change older than this counts as replayed. The limit cannot be much lower, because timestamps have one-second
-    // resolution, nor higher, because a host that returns right after a failover replays very recent changes.
+    // A change older than this is treated as replayed from the log, not as new. The threshold cannot be much lower,
+    // because timestamps have one-second resolution. It cannot be higher, because a host that returns right after a
+    // failover replays very recent changes.
     private static readonly TimeSpan s_replayThreshold = TimeSpan.FromSeconds(2);
 
     // During a replay, the time of the latest change that had a timestamp; otherwise null.
@@ -16,7 +17,7 @@ internal sealed class EventTimes
     /// <summary>Returns the time of a new or replayed change.</summary>
     /// <param name="change">The change.</param>
     /// <param name="at">The current wall-clock time.</param>
-    /// <param name="behind">How far the cluster clock, which timestamps changes, lags behind the wall clock. The lag
+    /// <param name="behind">This host's wall clock minus the cluster clock, which timestamps the changes. The offset
     /// grows slightly with each epoch.</param>
     public DateTimeOffset Of(CibChange change, DateTimeOffset at, TimeSpan behind = default)
     {
@@ -29,7 +30,8 @@ internal sealed class EventTimes
         return _replayTime ?? at;
     }
 
-    /// <summary>Returns a change's timestamp in seconds of cluster time, or null if it has none.</summary>
+    /// <summary>Returns a change's timestamp in Unix seconds, by the cluster's own clock (<c>ClusterClock</c>), or null
+    /// if it has none.</summary>
     public static long? SecondsOf(CibChange change) => change switch
     {
         CibChange.StartEpoch { At: var at } => at,

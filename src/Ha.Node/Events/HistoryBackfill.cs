@@ -7,10 +7,10 @@ namespace Ha.Node.Events;
 /// <summary>Finds the gaps in a node's history and the peers that may be able to fill them.</summary>
 internal static class HistoryBackfill
 {
-    /// <summary>Returns the ranges of changes and events that are missing because the node was offline or could not
-    /// write for a long time.</summary>
-    /// <param name="last">The number of the last stored step.</param>
-    /// <param name="steps">The new steps.</param>
+    /// <summary>Returns the ranges of changes and events that are missing from the history, because the node was
+    /// offline or could not write for a long time.</summary>
+    /// <param name="last">The number of the last stored change or snapshot.</param>
+    /// <param name="steps">The changes and snapshots that are about to be stored.</param>
     public static IEnumerable<HistoryGap> GapsInSteps(long last, IReadOnlyList<HistoryItem> steps)
     {
         var known = last / 2;
@@ -29,10 +29,10 @@ internal static class HistoryBackfill
         }
     }
 
-    /// <summary>Returns the ranges of revisions that were applied while the node was offline. The latest of them is
-    /// included, because the node has its content but not its author.</summary>
+    /// <summary>Returns the ranges of revisions that were applied while the node was offline. A revision whose author
+    /// is unknown also counts as missing, although the node has its content.</summary>
     /// <param name="last">The number of the last stored revision.</param>
-    /// <param name="revisions">The new revisions.</param>
+    /// <param name="revisions">The revisions that are about to be stored.</param>
     public static IEnumerable<HistoryGap> GapsInRevisions(long last, IReadOnlyList<HistoryItem> revisions)
     {
         foreach (var revision in revisions.OfType<PastRevision>())
@@ -48,8 +48,9 @@ internal static class HistoryBackfill
         }
     }
 
-    /// <summary>Returns the other nodes and which of them are available. None counts as available while any member runs
-    /// the first release, which does not support direct messages.</summary>
+    /// <summary>Returns the other nodes, and those among them that can receive direct (unreplicated) messages now. The
+    /// second list is empty while any member runs the first release of ha, which does not support such
+    /// messages.</summary>
     public static HistoryPeers PeersOf(ReplicaView view)
     {
         var all = view.Cib.Configuration.Nodes.Select(node => node.Name).Where(name => name != view.Self).ToList();

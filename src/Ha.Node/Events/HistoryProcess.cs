@@ -7,15 +7,16 @@ using Ha.Node.Hosting;
 
 namespace Ha.Node.Events;
 
-/// <summary>Runs the short-lived child process that writes a node's spooled history to its database. This keeps the
-/// database libraries out of the daemon's memory, and the child runs at low priority.</summary>
+/// <summary>Runs the short-lived, low-priority child process that copies a node's history from a spool file into its
+/// database. Using a child keeps the database libraries out of the daemon's memory.</summary>
 internal static class HistoryProcess
 {
     /// <summary>The first argument of the child process. It is internal to the daemon and not part of the command
     /// tree.</summary>
     public const string Verb = "keep-history";
 
-    // Followed by the database server's URL and this node's name in that database. The password is passed on stdin.
+    // The child's option for an external history database. It is followed by the server's URL and this node's name in
+    // that database. The password is passed on stdin.
     private const string ServerOption = "--server";
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(10);
@@ -46,9 +47,9 @@ internal static class HistoryProcess
     }
 
     /// <summary>The entry point of the child process.</summary>
-    /// <param name="words">The arguments: for a database server, --server with its URL and the node's name; then the
-    /// database, the spool file, and NAME=LIMIT for each stream.</param>
-    /// <param name="input">Supplies the server's password.</param>
+    /// <param name="words">The arguments: <c>[--server URL NODE] DATABASE SPOOLFILE STREAM=LIMIT...</c>, where each
+    /// STREAM is a name from <see cref="HistoryStreams"/>.</param>
+    /// <param name="input">Supplies the database server's password.</param>
     /// <param name="output">Receives informational notes.</param>
     /// <param name="error">Receives errors.</param>
     public static int RunChild(string[] words, TextReader input, TextWriter output, TextWriter error)

@@ -74,7 +74,8 @@ internal sealed class HistoryRecorder : IDisposable
     public void OnDirectMessage(ReplicaEvent.DirectMessageReceived message) =>
         _exchange?.OnMessage(message.From, message.Content);
 
-    /// <summary>Queries one of the streams of <see cref="HistoryStreams"/>.</summary>
+    /// <summary>Queries one kind of history record. <paramref name="stream"/> is one of the constants in
+    /// <see cref="HistoryStreams"/>.</summary>
     public async Task<HistoryAnswer> Read(string stream, HistoryQuery query, CancellationToken cancel)
     {
         var stored = _keeper is null ? new HistoryAnswer([], "") : await _keeper.Read(stream, query, cancel);

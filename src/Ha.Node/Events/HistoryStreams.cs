@@ -4,7 +4,8 @@ using Ha.Node.Settings;
 
 namespace Ha.Node.Events;
 
-/// <summary>The streams that make up a node's history.</summary>
+/// <summary>Defines the streams of a node's history. A stream is a numbered sequence of one kind of record: events,
+/// configuration revisions, or changes and CIB snapshots.</summary>
 internal static class HistoryStreams
 {
     /// <summary>The stream of events shown by <c>ha events</c>.</summary>

@@ -26,8 +26,9 @@ internal sealed class MembershipEvents
 
         if (changes[0].Index != _index + 1)
         {
-            // A host whose daemon has exited is still an engine member but is in no epoch. A joining host looks the
-            // same until it has reported to the coordinator.
+            // Leave out nodes whose join state is "pending". Such a host is an engine member but not in the epoch:
+            // either its daemon has exited, or it has not yet reported to the coordinator. Keep them if no daemon is up
+            // at all.
             var hosts = before.Nodes.Where(node => node.IsMember == true).ToList();
             var isSettled = hosts.Any(node => node.IsProcessUp == true);
             var members = hosts.Where(node => !isSettled || node.Join != "pending").ToList();
@@ -41,7 +42,7 @@ internal sealed class MembershipEvents
         _index = changes[changes.Count - 1].Index;
     }
 
-    /// <summary>Returns the membership events of a change, each as a node and a description.</summary>
+    /// <summary>Returns the join and loss events that a change causes, each as a node name and a description.</summary>
     public IReadOnlyList<(string Node, string Text)> Of(CibChange change)
     {
         if (change is CibChange.LeaveNode leave)

@@ -79,8 +79,8 @@ internal sealed class RevisionLog
             ? change as CibChange.SetConfiguration : null;
     }
 
-    // A request ID starts with the daemon's incarnation ID. A node reports the same ID, followed by a dot and a restart
-    // counter.
+    // Returns the node on which a request was made, or an empty string if unknown. A request ID starts with the
+    // daemon's incarnation ID. The status holds the same ID for each node, followed by a dot and a counter.
     private static string NodeOf(string requestId, Status status) => status.Nodes.FirstOrDefault(node =>
         node.Incarnation.Length > 0 && node.Incarnation.Split('.')[0] == requestId.Split('-')[0])?.Name ?? "";
 

@@ -6,16 +6,17 @@ using Ha.Resources.Linux.Cgroups;
 
 namespace Ha.Node.Hosting;
 
-/// <summary>Creates the cgroups for resources that are about to start on this host, while they are still being stopped
-/// elsewhere or their node is being fenced. To predict the starts, this node runs the scheduler once for each
-/// transition; that plan is never executed.</summary>
+/// <summary>Creates the cgroups for resources that are about to start on this host, so that their start is faster. This
+/// happens while the resources are still being stopped elsewhere or their node is being fenced. To predict the starts,
+/// this node runs the scheduler once for each transition; that plan is never executed.</summary>
 internal sealed class CgroupPrefetch(ResourceCgroups groups, Func<ReplicaView> view, Func<long> now)
 {
-    // The limit on resources times nodes. Above it, scheduling takes longer than the prefetch saves.
+    // The largest cluster for which cgroups are created in advance, measured as resources times nodes. Above it,
+    // running the scheduler takes longer than the time saved.
     private const int MaxPlanSize = 2000;
 
-    // If nothing has been committed for this long, the transition is waiting for an agent, so scheduling does not delay
-    // it.
+    // How long no change must have been committed before the scheduler is run. The transition is then waiting for an
+    // agent, so the extra work does not delay it.
     private static readonly TimeSpan s_quietPeriod = TimeSpan.FromMilliseconds(25);
 
     private string _plannedFor = "";
@@ -31,7 +32,8 @@ internal sealed class CgroupPrefetch(ResourceCgroups groups, Func<ReplicaView> v
         return here["start"].Except(here["stop"], StringComparer.Ordinal);
     }
 
-    /// <summary>Starts a prefetch if the committed changes begin a new transition or fencing. Does not block.</summary>
+    /// <summary>Starts creating cgroups in the background if the committed changes begin a new transition or fencing.
+    /// Does not block.</summary>
     public void OnCommitted(ValueList<CommittedChange> changes)
     {
         foreach (var change in changes.Select(one => one.Change).Where(CoordinatorRules.LeadsToOperations))

@@ -4,9 +4,10 @@ using Ha.Resources.Agents.Vip;
 
 namespace Ha.Node.Hosting;
 
-/// <summary>The wire format of a connection list: a magic prefix, then for each address its length, its bytes and its
-/// number of connections, then for each connection the server port, client port and client address. A node that does
-/// not recognize the prefix ignores the message.</summary>
+/// <summary>The wire format in which <see cref="ConnectionTracker"/> sends the TCP connections on a node's virtual IPs.
+/// After a magic prefix, each virtual IP has its length, its bytes and its number of connections. Each connection then
+/// has the server port, client port and client address. A node that does not recognize the prefix ignores the
+/// message.</summary>
 internal static class ConnectionListCodec
 {
     private static ReadOnlySpan<byte> Magic => "\0clients"u8;

@@ -16,8 +16,8 @@ internal sealed class ConnectionTracker : IDisposable
 
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
 
-    // The times at which tickle ACKs are sent. They are repeated because some clients learn the new host's MAC address
-    // late.
+    // When tickle ACKs are sent, in milliseconds after this host acquires the address. They are repeated because some
+    // clients learn the new host's MAC address late.
     private static readonly int[] s_tickleTimesMs = [0, 50, 600, 1500];
 
     private readonly Func<IReadOnlyCollection<IPAddress>, IEnumerable<ClientConnection>> _listConnections;
@@ -69,7 +69,8 @@ internal sealed class ConnectionTracker : IDisposable
     /// <summary>Sets the virtual IPs that are currently active on this host.</summary>
     public void SetLocalAddresses(IReadOnlyCollection<IPAddress> addresses) => Volatile.Write(ref _held, addresses);
 
-    /// <summary>Sends tickle ACKs to the previous owner's clients after an address has moved to this host.</summary>
+    /// <summary>Called when a virtual IP has moved to this host. Sends tickle ACKs to the clients that were connected
+    /// to it on the previous host.</summary>
     public void OnAddressAcquired(IPAddress address)
     {
         IReadOnlyList<ClientConnection>? clients;
@@ -122,7 +123,8 @@ internal sealed class ConnectionTracker : IDisposable
         _timer.Change(rest > s_interval ? rest : s_interval, Timeout.InfiniteTimeSpan);
     }
 
-    // Reports only connections seen in two consecutive polls. Clients with short-lived connections reconnect anyway.
+    // Sends this host's connection list to the peers if it has changed. Only connections seen in two consecutive polls
+    // are included, because clients with short-lived connections reconnect anyway.
     private void Poll()
     {
         var held = Volatile.Read(ref _held);

@@ -9,8 +9,8 @@ namespace Ha.Node.Hosting;
 /// <summary>Opens and validates the watchdog device of a real (not simulated) host.</summary>
 internal static class HostWatchdog
 {
-    /// <summary>Returns warnings if the configuration relies on watchdog fencing but this host has no watchdog or
-    /// cannot reset in time.</summary>
+    /// <summary>Returns warnings if the configuration relies on watchdog fencing, but this host has no watchdog or
+    /// cannot reset itself within fencing-watchdog-timeout.</summary>
     /// <param name="configuration">The cluster configuration.</param>
     /// <param name="defaults">The settings to use if there is no node.conf.</param>
     public static IReadOnlyList<Diagnostic> Check(Configuration configuration, NodeSettings defaults)

@@ -3,7 +3,7 @@ using Ha.Resources.Linux;
 namespace Ha.Node.Hosting;
 
 /// <summary>Returns freed native memory to the operating system with malloc_trim. The JIT compiler, TLS and database
-/// libraries allocate mostly during startup, and glibc would otherwise retain about 10 MB of that.</summary>
+/// libraries allocate mostly during startup, and glibc would otherwise retain about 10 MB after they free it.</summary>
 internal static class MallocTrim
 {
     private static readonly TimeSpan s_afterStart = TimeSpan.FromSeconds(45);

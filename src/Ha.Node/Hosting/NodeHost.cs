@@ -45,7 +45,8 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
 
     private const string EngineUnit = "corosync.service";
 
-    // How long the node may be without an epoch before corosync's unit is checked, and the interval between checks.
+    // With the corosync engine: how often the daemon checks whether corosync.service must be restarted, and how long
+    // the node must have been without an epoch before it is.
     private static readonly TimeSpan s_engineInterval = TimeSpan.FromSeconds(3);
 
     private readonly NodeSettings _settings;
@@ -64,7 +65,8 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     private readonly AlertReceivers _receivers;
     private readonly AlertDispatcher _alerts;
 
-    // Called in order, on the replica's thread, after each change of its state. A listener must not block.
+    // Called in order after each change of the replicated state. They run on the replica actor's thread, so they must
+    // not block.
     private readonly Action<CommitBatch>[] _commitListeners;
     private readonly PlanCache _plans = new();
     private readonly MetricsCollector? _metrics;
@@ -74,7 +76,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     private readonly string _incarnation = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
     private readonly string _version = NodeBuild.Version;
     private readonly WatchdogFeeder? _watchdog;
-    // The timestamp since which the node has been without an active epoch; 0 while it is in one.
+    // The monotonic timestamp since which the node has been without an active epoch; 0 while it is in one.
     private long _inactiveAt = TimeProvider.System.GetTimestamp();
     private volatile bool _isAllStopped;
     private bool _isLeaveRequested;
@@ -206,8 +208,8 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     public async Task<ChangeOutcome> Propose(
         CibChange change, string principal, TimeSpan deadline, CancellationToken cancel)
     {
-        // Without an active epoch nothing can be committed, so pass the confirmation directly to the replica, where it
-        // allows an epoch to form.
+        // Without an active epoch, the confirmation that a node is off cannot be committed yet. Pass it directly to the
+        // replica actor, which counts that node as fenced and may then be able to form an epoch.
         if (change is CibChange.ConfirmOff confirm && !View.IsActive)
         {
             _node.Tell(new ReplicaMessage.FenceBasisConfirmed(confirm.Node));
@@ -273,8 +275,8 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         _store.Dispose();
     }
 
-    // Registers the shutdown steps that must be ordered, under Akka's phase timeouts. The actors stop after these
-    // steps, and their ports are disposed last.
+    // Registers the shutdown steps whose order matters with Akka's coordinated shutdown, which applies a timeout to
+    // each. The actors stop after these steps. The resources that they use, such as the log store, are disposed last.
     private void RegisterShutdownTasks()
     {
         var end = CoordinatedShutdown.Get(_system);
@@ -304,7 +306,8 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     private void Subscribe<T>(Action<T> callback) =>
         _system.EventStream.Subscribe(new CallbackRef(_system, happened => callback((T)happened)), typeof(T));
 
-    // Exits immediately without stopping resources. Fencing makes this safe.
+    // Makes the daemon exit immediately, without stopping resources. This is safe because the other nodes must fence
+    // this node before they take its resources over.
     private void Exit(string reason)
     {
         _log.Error($"the node ends: {reason}");
@@ -355,8 +358,8 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
             Warn = Warn,
         };
 
-    // An external event only triggers the resource's monitor, whose result decides. For a clone instance, all local
-    // instances are monitored.
+    // Runs a resource's monitor immediately, after an external event such as a process exit. The event alone is not
+    // treated as a failure; the monitor's result decides. For a clone instance, all local instances are monitored.
     private void MonitorNow(string resource) =>
         _node?.Tell(new ExecutorMessage.MonitorNow(InstanceId.ResourceOf(resource)));
 
@@ -377,7 +380,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         var warmUp = new WarmUp(() => View, Now);
         return
         [
-            // The prefetch comes first, because a resource's start waits for its cgroup.
+            // Creating cgroups in advance comes first, because a resource cannot start until its cgroup exists.
             batch => prefetch.OnCommitted(batch.Changes),
             _history.OnCommitted,
             batch => _alerts.OnCommitted(batch.Before, batch.View, batch.Changes, batch.Now, batch.ClockOffset),

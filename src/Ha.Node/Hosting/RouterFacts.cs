@@ -7,13 +7,14 @@ using Ha.Vrrp.Cluster;
 
 namespace Ha.Node.Hosting;
 
-/// <summary>The virtual routers' access to the cluster: the committed state, the promotion order that the scheduler
-/// derives from it, and changes through the replicated log.</summary>
+/// <summary>Gives cluster-managed virtual routers access to the cluster. They can read the committed state and the
+/// order in which the scheduler would promote nodes, and can commit changes to the replicated log.</summary>
 internal sealed class RouterFacts : IRouterFacts, IDisposable
 {
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(10);
 
-    // Computing the promotion order takes a scheduler run, so bursts of changes are coalesced.
+    // The minimum time between two computations of the promotion order. Each needs a scheduler run, so a burst of
+    // changes is handled together.
     private static readonly TimeSpan s_orderInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly INodeGateway _node;

@@ -5,8 +5,9 @@ namespace Ha.Node.Hosting;
 /// <summary>Maintains the directory of symbolic links through which agents find the emulated Pacemaker tools.</summary>
 internal static class ToolLinks
 {
-    /// <summary>The native front end, which forwards its arguments to the daemon. An agent may call 40 tools during one
-    /// failover, and the full program takes about 100 ms to start.</summary>
+    /// <summary>The name of the small native executable that forwards a tool's arguments to the daemon. It exists
+    /// because an agent may call 40 tools during one failover, and the full ha executable takes about 100 ms to
+    /// start.</summary>
     private const string Front = "ha-front";
 
     /// <summary>Creates the links, pointing to ha-front if it is installed and otherwise to ha.</summary>

@@ -7,7 +7,8 @@ namespace Ha.Node.Hosting;
 /// Otherwise the first real failover would spend about 100 ms in the JIT compiler.</summary>
 internal sealed class WarmUp(Func<ReplicaView> view, Func<long> now)
 {
-    // Long enough for the join to finish, and short because a node can fail soon afterward.
+    // The delay between joining and the simulated failover. It lets the join finish, but is short because a real
+    // failure can follow soon.
     private static readonly TimeSpan s_delay = TimeSpan.FromSeconds(1);
 
     private int _begun;

@@ -24,8 +24,8 @@ internal sealed class ClusterCounters(string incarnation, Meter meter)
         HistogramBucketBoundaries = [0.01, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 120, 300, 900],
     };
 
-    // How long an operation's timeout ratio is reported. It must expire, because a fix shows only when the operation
-    // next runs.
+    // How long the ratio of an operation's duration to its timeout is reported. It must expire, because otherwise a
+    // high ratio would remain after the timeout was raised, until the operation ran again.
     private static readonly TimeSpan s_ratioRetention = TimeSpan.FromDays(1);
 
     private readonly Lock _gate = new();
@@ -44,11 +44,12 @@ internal sealed class ClusterCounters(string incarnation, Meter meter)
     // The current transition: its ID, the times of its first and latest activity, and whether any operation failed.
     private (string Id, DateTimeOffset From, DateTimeOffset To, bool HasFailed)? _transition;
 
-    // The cause of the current transition, and the latest event that may cause the next one.
+    // The cause label for moves in the current transition. _trigger holds the label of the latest event that may cause
+    // the next transition.
     private string _cause = Causes[^1];
     private string? _trigger;
 
-    // True while the changes belong to an epoch of which this daemon is a member.
+    // True while the changes being processed belong to an epoch of which this daemon is a member.
     private bool _isOwnEpoch;
 
     // True while the node is in an active epoch and so receives every change.
@@ -95,10 +96,10 @@ internal sealed class ClusterCounters(string incarnation, Meter meter)
         }
     }
 
-    /// <summary>Adds the counters to a snapshot.</summary>
+    /// <summary>Adds the counters to a metrics snapshot.</summary>
     /// <param name="board">The snapshot.</param>
-    /// <param name="cib">The current CIB. Configured objects are reported even at zero, and removed ones are
-    /// omitted.</param>
+    /// <param name="cib">The current CIB. Configured resources and nodes are reported even if their count is zero, and
+    /// removed ones are omitted.</param>
     /// <param name="isSettled">True if the cluster is idle, which ends the current transition.</param>
     /// <param name="now">The current wall-clock time.</param>
     public void AddTo(MetricsSnapshot board, Cib cib, bool isSettled, DateTimeOffset now)

@@ -12,8 +12,8 @@ internal static class ClusterSamples
 {
     private const string FailCountPrefix = "fail-count-";
 
-    // Bans that result from the placement of other resources, not from the node itself. They do not rule out a spare
-    // node, because they change when those resources move.
+    // Reason codes for bans that result from where other resources run, not from the node itself. A node banned only
+    // for these reasons still counts in ha.spare_nodes, because the bans change when those resources move.
     private static readonly string[] s_relativeBanCauses =
     [
         Cause.ColocationWith, Cause.AntiColocation, Cause.GroupPredecessor, Cause.DependentWishes, Cause.InContainer,
@@ -132,7 +132,7 @@ internal static class ClusterSamples
                 board.Add(ClusterMetrics.ResourceNotRunning, 1, ("resource", resource.Id), ("code", resource.Code));
             }
 
-            // A spare node must be able to run every resource of the same group or clone.
+            // A node counts as a spare (failover target) only if it can run every resource of the same group or clone.
             if (!devices.Contains(resource.Id))
             {
                 var together = places[resource.Collective.Length > 0 ? resource.Collective : resource.Id];

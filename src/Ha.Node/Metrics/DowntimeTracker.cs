@@ -2,8 +2,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Metrics;
 
-/// <summary>Tracks where resources run from the committed changes, to count moves and the time for which an enabled
-/// resource ran nowhere.</summary>
+/// <summary>Follows the committed changes to track where each resource runs. From that it counts moves and downtime,
+/// the time during which an enabled resource was not running on any node.</summary>
 internal sealed class DowntimeTracker
 {
     private readonly Dictionary<string, TrackedResource> _places = new(StringComparer.Ordinal);
@@ -130,7 +130,7 @@ internal sealed class DowntimeTracker
     public bool LosesActiveNode(CibChange.StartEpoch start) =>
         _places.Values.Any(place => place.On.Any(node => !start.Ring.Contains(node)));
 
-    /// <summary>Returns the total time for which a resource was enabled but ran nowhere.</summary>
+    /// <summary>Returns the total time during which a resource was enabled but not running on any node.</summary>
     public TimeSpan DowntimeOf(string resource, DateTimeOffset now) =>
         _places.TryGetValue(resource, out var place) ? place.Downtime(now) : TimeSpan.Zero;
 
@@ -205,7 +205,7 @@ internal sealed class DowntimeTracker
             _downSince is { } since && now > since ? _downtime + (now - since) : _downtime;
 
         /// <summary>Records a start or promotion on a node.</summary>
-        /// <returns>The ID of the moved resource if the node changed; otherwise null.</returns>
+        /// <returns><see cref="MoveId"/> if the resource was last active on another node; otherwise null.</returns>
         public string? ActivateOn(string node)
         {
             var isMove = _last is not null && _last != node;

@@ -5,9 +5,9 @@ using OpenTelemetry.Resources;
 
 namespace Ha.Node.Metrics;
 
-/// <summary>Connects a meter to one OpenTelemetry exporter. OpenTelemetry never drops a label set, and merges those
-/// beyond its cardinality limit into one overflow series. The provider is therefore recreated when changing states and
-/// nodes would exceed the limit. This resets only the histograms.</summary>
+/// <summary>Connects a .NET meter to one OpenTelemetry exporter. OpenTelemetry never forgets a label set, and merges
+/// all sets beyond its cardinality limit into one overflow series. Labels such as state and node keep changing, so this
+/// class recreates the provider before the limit is exceeded. Only the histograms are reset by that.</summary>
 /// <param name="meter">The meter to export.</param>
 /// <param name="origin">Returns the OpenTelemetry resource attributes for a cluster name.</param>
 /// <param name="add">Adds the exporter to the provider.</param>
@@ -17,15 +17,15 @@ internal sealed class MetricExport(
 {
     private const int MinCardinality = 64;
 
-    // Enough for the duration histograms: about ten operations with three results each.
+    // The cardinality limit for the duration histograms. They need about ten operations with three results each.
     private const int HistogramCardinality = 200;
 
     private readonly Dictionary<string, (HashSet<int> Seen, int Room)> _series = new(StringComparer.Ordinal);
     private string? _cluster;
     private MeterProvider? _provider;
 
-    /// <summary>Publishes a snapshot and returns the provider, recreating it if the cluster name changed or a
-    /// cardinality limit would be exceeded.</summary>
+    /// <summary>Makes a snapshot the meter's current values and returns the provider that exports them. The provider is
+    /// recreated if the cluster name changed or a cardinality limit would be exceeded.</summary>
     /// <param name="board">The snapshot to export next.</param>
     /// <param name="cluster">The cluster name.</param>
     public MeterProvider For(MetricsSnapshot board, string cluster)

@@ -16,8 +16,8 @@ namespace Ha.Node.Metrics;
 /// cost little.</summary>
 internal sealed class MetricsCollector : IAsyncDisposable
 {
-    /// <summary>The name of the alternative format, which uses the metric names of Pacemaker's ha_cluster_exporter so
-    /// that existing dashboards work.</summary>
+    /// <summary>The value of the <c>format</c> query parameter that selects the metric names of Pacemaker's
+    /// ha_cluster_exporter, so that existing dashboards work.</summary>
     public const string ExporterFormat = "ha_cluster_exporter";
 
     private static readonly TimeSpan s_cacheLifetime = TimeSpan.FromSeconds(1);
@@ -94,7 +94,7 @@ internal sealed class MetricsCollector : IAsyncDisposable
     /// <summary>Collects a new snapshot, bypassing the cache.</summary>
     public Task<MetricsSnapshot> Collect(CancellationToken cancel) => WithLock(() => Measure(cancel), cancel);
 
-    /// <summary>Starts the scrape endpoint and the OTLP push, as far as they are configured.</summary>
+    /// <summary>Starts the Prometheus endpoint and the OTLP push, each only if it is configured.</summary>
     /// <param name="settings">The metrics settings.</param>
     /// <param name="certificate">The certificate, used if TLS is enabled.</param>
     /// <param name="log">Logs a message; the flag is true for a warning.</param>
@@ -175,8 +175,8 @@ internal sealed class MetricsCollector : IAsyncDisposable
         return board;
     }
 
-    // Returns when the current revision was applied. It comes from the history, because that may predate this daemon
-    // run.
+    // Returns when the current revision was applied, or null if unknown. The time is read from the history, because the
+    // revision may have been applied before this daemon started.
     private async Task<DateTimeOffset?> ConfiguredAt(CancellationToken cancel)
     {
         var revision = _node.View.Cib.Revision;

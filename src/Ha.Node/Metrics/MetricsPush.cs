@@ -20,7 +20,7 @@ internal sealed class MetricsPush : IAsyncDisposable
     /// <param name="source">The source of the metrics.</param>
     /// <param name="node">This node's name.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="log">Logs failure (with true) and recovery (with false).</param>
+    /// <param name="log">Logs a message; the flag is true for a warning.</param>
     public MetricsPush(
         MetricsSettings settings, MetricsCollector source, string node, TimeProvider time, Action<bool, string> log)
     {

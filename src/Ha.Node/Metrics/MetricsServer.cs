@@ -28,7 +28,7 @@ internal sealed class MetricsServer : IAsyncDisposable
     /// <param name="source">The source of the metrics.</param>
     /// <param name="certificate">The server certificate; null to serve without TLS.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="log">Logs failure (with true) and success (with false).</param>
+    /// <param name="log">Logs a message; the flag is true for a warning.</param>
     public MetricsServer(
         MetricsSettings settings, MetricsCollector source, WebCertificate? certificate, TimeProvider time,
         Action<bool, string> log) => _work = Serve(settings, source, certificate, time, log);

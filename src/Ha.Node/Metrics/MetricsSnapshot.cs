@@ -11,7 +11,8 @@ internal sealed class MetricsSnapshot
 
     private readonly Dictionary<string, List<Measurement<double>>> _found = new(StringComparer.Ordinal);
 
-    /// <summary>Adds a value. Label values come from users, so control characters in them are neutralized.</summary>
+    /// <summary>Adds a sample of a metric. Label values come from users, so control characters in them are
+    /// neutralized.</summary>
     public void Add(Metric metric, double value, params ReadOnlySpan<(string Name, string Value)> labels)
     {
         var tags = new KeyValuePair<string, object?>[labels.Length];

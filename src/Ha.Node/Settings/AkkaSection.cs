@@ -67,7 +67,8 @@ internal static partial class AkkaSection
         }
     }
 
-    // Any shutdown phase may have a timeout. It is validated like default-phase-timeout.
+    // Returns the key in Akka's reference configuration against which a setting is validated. Any shutdown phase may
+    // have a timeout, which is validated like default-phase-timeout.
     private static string ReferenceKeyOf(string name) =>
         name.StartsWith("coordinated-shutdown.phases.", StringComparison.Ordinal)
         && name.EndsWith(".timeout", StringComparison.Ordinal) ? "coordinated-shutdown.default-phase-timeout" : name;

@@ -150,7 +150,8 @@ internal static class NodeFile
         return (all.Any(item => item.Severity == Severity.Error) ? null : settings, all);
     }
 
-    /// <summary>Generates hocon/node.conf, which lists every key with its description and default.</summary>
+    /// <summary>Returns the text of the reference file hocon/node.conf, which lists every key with its description and
+    /// default.</summary>
     public static string Reference()
     {
         var text = new StringBuilder("# /etc/ha/node.conf: what is set for one node. Every key, with its default.\n");

@@ -37,17 +37,19 @@ internal sealed record NodeSettings
     /// <summary>The URL of an external history database; null to use a file in the state directory.</summary>
     public Uri? HistoryDatabase { get; init; }
 
-    /// <summary>The secret reference for the history database's password.</summary>
+    /// <summary>A reference to the history database's password, such as secret://NAME; null if there is none.</summary>
     public string? HistoryPassword { get; init; }
 
     /// <summary>The path of the API socket.</summary>
     public string Socket { get; init; } = "/run/ha/api.sock";
 
-    /// <summary>The directory that records running operations for the next daemon run. It is next to the socket's
-    /// directory, not inside it, because systemd by default removes that directory when the unit stops.</summary>
+    /// <summary>The directory in which running agent operations are recorded, so that a restarted daemon can find them.
+    /// It is next to the socket's directory, not inside it, because systemd by default removes that directory when the
+    /// unit stops.</summary>
     public string OperationDirectory => $"{Path.GetDirectoryName(Socket) ?? "/run/ha"}-operations";
 
-    /// <summary>The file that passes the watchdog's state to the next daemon run. Only a reboot clears it.</summary>
+    /// <summary>The path of the file in which the daemon records the watchdog's state for a restarted daemon. Only a
+    /// reboot clears it.</summary>
     public string WatchdogRecord => $"{Path.GetDirectoryName(Socket) ?? "/run/ha"}-watchdog";
 
     /// <summary>The OCF_ROOT directory.</summary>
@@ -86,7 +88,8 @@ internal sealed record NodeSettings
     /// <summary>The web UI's listen address and certificate.</summary>
     public WebSettings Page { get; init; } = new();
 
-    /// <summary>How long a clean shutdown waits while no operation is in progress.</summary>
+    /// <summary>The timeout for a clean shutdown. It runs only while no operation is in progress, because operations
+    /// have their own timeouts.</summary>
     public TimeSpan LeaveTimeout { get; init; } = TimeSpan.FromMinutes(2);
 
     /// <summary>Returns this node's secret store: files in the state directory, and systemd credentials.</summary>

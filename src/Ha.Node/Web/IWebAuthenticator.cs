@@ -6,8 +6,8 @@ namespace Ha.Node.Web;
 /// <summary>Authenticates users of the web UI.</summary>
 internal interface IWebAuthenticator
 {
-    /// <summary>The name of the session cookie. It must differ between web UI servers on one host, because cookies are
-    /// not isolated by port.</summary>
+    /// <summary>The name of the session cookie. Each web UI server on a host needs a different name, because browsers
+    /// do not isolate cookies by port.</summary>
     string Cookie { get; }
 
     /// <summary>Checks the request's Host header. Returns the reason for rejecting it, or null if it is

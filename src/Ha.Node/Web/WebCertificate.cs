@@ -15,7 +15,8 @@ namespace Ha.Node.Web;
 /// <param name="time">The clock.</param>
 internal sealed class WebCertificate(NodeSettings settings, TimeProvider time)
 {
-    // The validity is long because users accept the fingerprint manually and should not have to repeat that.
+    // The validity period of the self-signed certificate. It is long because users accept the fingerprint manually and
+    // should not have to repeat that.
     private const int SelfSignedYears = 10;
 
     // The web UI and the metrics endpoint may start at the same time, and must not both generate a certificate.

@@ -15,8 +15,8 @@ internal static class WebLimits
     /// <summary>The maximum size of a sign-in token or key, in bytes.</summary>
     public const int MaxCredentialBytes = 256;
 
-    /// <summary>The maximum number of failed sign-ins that may be waiting out <see cref="WrongTokenDelay"/> at once.
-    /// Further ones get status 429. A valid token is never delayed.</summary>
+    /// <summary>The maximum number of failed sign-in requests that may wait for <see cref="WrongTokenDelay"/> at the
+    /// same time. Further failed requests get HTTP status 429 at once. A valid token is never delayed.</summary>
     public const int MaxWrongTokensAtOnce = 4;
 
     /// <summary>The delay before a failed sign-in is answered, which slows down guessing.</summary>

@@ -3,8 +3,8 @@ using Ha.InformationBase.Model;
 namespace Ha.Policy.Live;
 
 /// <summary>Schedules replanning for rules with a date specification (hours, weekdays and so on), whose result changes
-/// periodically. Pacemaker replans every 15 minutes for such rules. This cluster replans at every full minute so that
-/// they take effect on time, but only if the configuration has any.</summary>
+/// periodically. If the configuration has such a rule, the coordinator replans at every full minute so that the rule
+/// takes effect on time. Pacemaker replans only every 15 minutes.</summary>
 internal static class DateSpecRecheck
 {
     private const int Minute = 60;

@@ -8,8 +8,8 @@ namespace Ha.Policy.Live;
 /// node is therefore not fenced again, and the failed resource is blocked until an administrator intervenes.</summary>
 internal static class FenceLoopGuard
 {
-    /// <summary>The number of consecutive fencings allowed for such failures. It is more than one because the first
-    /// failure may have been transient.</summary>
+    /// <summary>How many times in a row a node may be fenced for a failed operation. It is more than one because the
+    /// first failure may have been transient.</summary>
     public const int Limit = 2;
 
     /// <summary>Text contained in the reason of every fencing that a failed operation causes.</summary>
@@ -49,8 +49,8 @@ internal static class FenceLoopGuard
         return count >= Limit;
     }
 
-    // Counts only fencings after which the node restarted or rejoined. A request that no device carried out changed
-    // nothing and is retried.
+    // True if the node restarted or rejoined after this fencing request. A request that no device carried out changed
+    // nothing and is retried, so it does not count toward a fencing loop.
     private static bool CameBack(FencingRecord record) =>
         record.State == FencingState.Succeeded
         || (record.State == FencingState.Failed && record.Error == FencingRecord.JoinedAgain);

@@ -9,8 +9,8 @@ namespace Ha.Policy.Live;
 /// them even after the configuration has changed.</summary>
 internal static class FormerParameters
 {
-    /// <summary>Returns the earlier parameters that match the digest in the operation history; null if the digest
-    /// matches the current parameters or no known earlier ones.</summary>
+    /// <summary>Returns the parameters that the resource was started with on the node, found by their digest in the
+    /// operation history. Returns null if they equal the current parameters or are no longer stored.</summary>
     public static IReadOnlyDictionary<string, string>? Of(PolicyRun run, PolicyResource resource, PolicyNode node)
     {
         if (run.Cib.Status.Former.IsEmpty || StartDigest(resource, node) is not { } digest

@@ -112,8 +112,9 @@ internal static class LiveGraph
         return WithSettings(run, action, resource, node, known, attributes);
     }
 
-    // A removed clone appears as one resource with a single role on many nodes. Without this check, every plan would
-    // demote it again on all of them until the promoted instance has been demoted.
+    // True if the action would demote an instance of a removed clone that is not promoted on this node. The scheduler
+    // sees a removed clone as one resource with one role on all its nodes. Without this check, each plan would demote
+    // it on every node until the promoted instance is gone.
     private static bool IsNeedlessDemotion(PolicyAction action, PolicyResource resource, Status status, string node) =>
         resource.IsRemoved && action.Is(Tasks.Demote)
         && status.Find(node)?.History.FirstOrDefault(history => history.ResourceId == resource.HistoryId) is { } own

@@ -4,8 +4,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Live;
 
-/// <summary>Determines which actions must be held although the graph's ordering would let them run. Examples: the
-/// resource already has an operation in progress on the node, or it may be active on a node that has not been
+/// <summary>Determines which actions must wait although the graph's ordering would let them run. For example, the
+/// resource may have an operation in progress on the node, or may be active on a node that has not been
 /// probed.</summary>
 internal sealed class LiveHolds
 {
@@ -54,7 +54,8 @@ internal sealed class LiveHolds
     /// none.</summary>
     public HistoryEntry? InProgress(string resource, string node) => _inProgress.GetValueOrDefault((resource, node));
 
-    /// <summary>Returns why an action must wait. The code is empty if it need not wait.</summary>
+    /// <summary>Returns why an action must wait. The result has an empty cause code if the action need not
+    /// wait.</summary>
     public Why Of(PolicyAction action)
     {
         if (action.IsPseudo || action.Resource is not { } resource || action.Node is not { } node)
@@ -119,9 +120,9 @@ internal sealed class LiveHolds
         return null;
     }
 
-    // Returns a pending node whose promoted instance would make the clone exceed promoted-max. That instance cannot be
-    // demoted at the moment but still counts. Ordering does not cover this case, because "demote before promote"
-    // applies only if both actions are scheduled.
+    // Returns a pending node (one whose daemon has not joined) with a promoted instance, if another promotion would
+    // exceed promoted-max; otherwise null. That instance cannot be demoted yet but still counts. The "demote before
+    // promote" ordering does not help, because it applies only if both actions are scheduled.
     private static PolicyNode? PromotedOnPendingNode(PolicyResource resource)
     {
         var clone = resource.Parent;

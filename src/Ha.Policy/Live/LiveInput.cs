@@ -7,13 +7,12 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Live;
 
-/// <summary>Translates the CIB of a running cluster into the scheduler's input. State that this cluster stores
-/// differently from Pacemaker is expressed in Pacemaker's form. Lists are sorted, so the same state gives the same plan
-/// regardless of the order in which changes arrived.</summary>
+/// <summary>Translates the CIB of a running cluster into the scheduler's input, which has the form of a Pacemaker CIB.
+/// Lists are sorted, so the same state gives the same plan regardless of the order in which changes arrived.</summary>
 internal static class LiveInput
 {
-    /// <summary>How long a node may stay in the membership without its daemon before it counts as failed. This is long
-    /// enough for a daemon restart, which stops no resources.</summary>
+    /// <summary>How many seconds a node may stay in the membership without its daemon before it counts as failed. This
+    /// is long enough for a daemon restart, which stops no resources.</summary>
     public const int DaemonGraceSeconds = 20;
 
     private const string Shutdown = "shutdown";
@@ -43,8 +42,8 @@ internal static class LiveInput
                 Properties = WatchdogPromise.ConfiguredTimeout(cib.Configuration) is null
                     ? cib.Configuration.Properties : cib.Configuration.Properties.Add(Watchdogs(cib)),
             },
-            // A coordinator that plans has had quorum before, so a lack of quorum is a loss of quorum and not the
-            // initial state.
+            // A coordinator exists only after the cluster has had quorum. This attribute records that fact, which
+            // no-quorum-policy=fence requires before it fences nodes.
             ImportedAttributes = cib.ImportedAttributes.SetItem("no-quorum-panic", "1"),
             Status = cib.Status with
             {
@@ -62,7 +61,8 @@ internal static class LiveInput
         var isThere = cib.Status.Nodes.Any(state => WatchdogPromise.Of(state) is not null);
         return new AttributeSet
         {
-            // The bootstrap ID gives this set precedence over a conflicting value in the configuration file.
+            // The set with the ID cib-bootstrap-options takes precedence, so this value overrides any have-watchdog in
+            // the configuration file.
             Id = AttributeSets.BootstrapId,
             Score = Score.Infinity,
             Values = [new NameValue("have-watchdog", isThere ? "true" : "false")],
@@ -92,7 +92,8 @@ internal static class LiveInput
             : read;
     }
 
-    // Capacities that agents measured are stored as node attributes. Transient attributes override permanent ones.
+    // Returns the node's utilization, including the capacities that agents measured and stored as node attributes.
+    // Transient attributes override permanent ones.
     private static ValueList<AttributeSet> CapacitiesOf(NodeState state, Node? configured)
     {
         var measured = new Dictionary<string, NameValue>(StringComparer.Ordinal);
@@ -152,8 +153,8 @@ internal static class LiveInput
     }
 
     // True if fencing is pending for an online member, as after a manual request. Such a node stops its resources by
-    // itself. Marking it for fencing lets the stopped resources and the running ones fail over together, in constraint
-    // order.
+    // itself. The scheduler must treat it as unclean, so that its stopped and its still running resources fail over
+    // together, in constraint order.
     private static bool IsToBeFenced(Cib cib, NodeState state)
     {
         if (state is not { IsMember: true, IsProcessUp: true })

@@ -11,8 +11,8 @@ internal static class LiveResources
 {
     /// <summary>Returns all primitives in configuration order, followed by those that were removed from the
     /// configuration.</summary>
-    /// <param name="run">The finished run.</param>
-    /// <param name="holds">The held actions and the operations in progress.</param>
+    /// <param name="run">The finished scheduler run.</param>
+    /// <param name="holds">The actions that must wait, and the operations in progress.</param>
     /// <param name="report">Causes and score contributions; null if they were not requested.</param>
     public static ValueList<ResourcePlan> Of(PolicyRun run, LiveHolds holds, SchedulerReport? report)
     {
@@ -90,7 +90,8 @@ internal static class LiveResources
         };
     }
 
-    // The combined entry takes its cause from the first instance that is not running as configured.
+    // Combines a clone's instances into one entry, which takes its cause from the first instance that is not running as
+    // configured.
     private static ResourcePlan Combine(string id, List<ResourcePlan> parts)
     {
         var first = parts.Find(part => part.Code.Length > 0 && part.IsWanted) ?? parts.FirstOrDefault();

@@ -88,8 +88,8 @@ public static class NextRuleChange
         where T : RuleExpression =>
         expression is T || (expression is Rule rule && rule.Expressions.Any(Has<T>));
 
-    // The coordinator evaluates date specifications only at each full minute, so a range of seconds also gets a step of
-    // one minute.
+    // Returns the search step in seconds for a rule's date specifications; null if it has none. The smallest step is
+    // one minute, because the coordinator evaluates date specifications only at each full minute.
     private static int? StepOf(RuleExpression expression) => expression switch
     {
         Rule rule => rule.Expressions.Select(StepOf).Min(),

@@ -7,8 +7,8 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling;
 
-/// <summary>The scheduler: implements Pacemaker's scheduling semantics as a sequence of stages that work on one
-/// <see cref="PolicyRun"/>. Start reading here.</summary>
+/// <summary>The scheduler. It implements Pacemaker's scheduling semantics as a sequence of stages that all work on one
+/// <see cref="PolicyRun"/>. This class is the best starting point for reading the scheduler's code.</summary>
 internal static class Scheduler
 {
     /// <summary>The stages that run after the CIB has been unpacked, in order.</summary>

@@ -4,9 +4,9 @@ using Npgsql;
 
 namespace Ha.Postgres.Workload;
 
-/// <summary>Connects the failover test's clients to the writable PostgreSQL server. A server forks a process for every
-/// connection, even one that it rejects, which slows its shutdown and startup. So only one client searches for the
-/// primary, and the others then connect to the host that it found.</summary>
+/// <summary>Connects the failover test's clients to the writable PostgreSQL server. Only one client searches for the
+/// primary, and the others then connect to the host that it found. This avoids slowing down the servers, which fork a
+/// process even for a connection that they reject.</summary>
 /// <param name="connect">The connection settings, without a host.</param>
 internal sealed class PrimaryConnector(NpgsqlConnectionStringBuilder connect, WorkloadPlan plan, TimeProvider time)
 {
@@ -29,9 +29,10 @@ internal sealed class PrimaryConnector(NpgsqlConnectionStringBuilder connect, Wo
     private long _foundAt;
     private readonly PortProbe _probe = new(plan, time);
 
-    /// <summary>Connects to the writable server, or to the plan's host if it names only one.</summary>
+    /// <summary>Connects to the writable server among the hosts in <see cref="WorkloadPlan.Host"/>. A single host is
+    /// used even if it is a standby.</summary>
     /// <exception cref="OperationCanceledException">The time limit expired.</exception>
-    /// <exception cref="NpgsqlException">The plan's only host rejected the connection.</exception>
+    /// <exception cref="NpgsqlException">There is only one host, and it rejected the connection.</exception>
     public async Task<NpgsqlConnection> Open(CancellationToken cancel)
     {
         while (true)

@@ -18,7 +18,8 @@ internal sealed class RedisConnector(WorkloadPlan plan, TimeProvider time)
     /// <summary>Returns the key of the hash that holds a writer's rows.</summary>
     public string KeyOf(int writer) => string.Create(CultureInfo.InvariantCulture, $"{plan.Table}:{writer}");
 
-    /// <summary>Connects to the primary among the plan's hosts, or to the plan's host if it names only one.</summary>
+    /// <summary>Connects to the primary among the hosts in <see cref="WorkloadPlan.Host"/>. A single host is used even
+    /// if it is a replica.</summary>
     /// <exception cref="OperationCanceledException">The time limit expired.</exception>
     /// <exception cref="IOException">The server rejects the login or the database number.</exception>
     public async Task<RedisSession> Open(CancellationToken cancel)

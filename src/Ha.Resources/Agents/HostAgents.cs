@@ -15,7 +15,8 @@ namespace Ha.Resources.Agents;
 /// <param name="systemd">The agent for systemd units.</param>
 /// <param name="lsb">The agent for init scripts.</param>
 /// <param name="secrets">Resolves secret references in parameters. Fence agents resolve their own.</param>
-/// <param name="started">Tracks which resources may be running here, for when an agent cannot be executed.</param>
+/// <param name="started">Tracks which resources may be running on this host. It decides the result when an agent cannot
+/// be executed.</param>
 public sealed class HostAgents(
     IResourceAgents ocf, IResourceAgents builtIn, IResourceAgents fencing, IResourceAgents systemd, LsbAgents lsb,
     SecretStore secrets, StartRecord started) : IResourceAgents

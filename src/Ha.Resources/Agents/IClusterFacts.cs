@@ -3,7 +3,7 @@ using Ha.InformationBase.Model;
 namespace Ha.Resources.Agents;
 
 /// <summary>A built-in agent's access to the cluster state. Agents on different nodes communicate through node
-/// attributes, which are committed to the cluster log.</summary>
+/// attributes, which are committed to the replicated log.</summary>
 public interface IClusterFacts
 {
     /// <summary>This node's name.</summary>

@@ -4,9 +4,9 @@ namespace Ha.Resources.Agents;
 
 /// <summary>Tracks which resources may have been started on this host since it booted.</summary>
 /// <remarks>
-/// <para>If an agent cannot be executed (it, its interpreter or its secret is missing, or it is not executable), this
-/// record determines the resource's state instead. A resource that was never started here is stopped and needs no stop
-/// action. One that was started may still be running.</para>
+/// <para>This record determines a resource's state when its agent cannot be executed, for example because the agent,
+/// its interpreter or a secret is missing. A resource that was never started on this host is stopped and needs no stop
+/// action. A resource that was started may still be running.</para>
 /// <para>Code that runs agents must call <see cref="BeforeOperation"/> before each operation and
 /// <see cref="AfterOperation"/> after it.</para>
 /// </remarks>
@@ -70,10 +70,11 @@ public class StartRecord
         return result;
     }
 
-    /// <summary>Loads a previously saved list of resources.</summary>
+    /// <summary>Adds previously saved resources to <see cref="Exceptions"/>.</summary>
     protected void Restore(IEnumerable<string> named) => _exceptions.UnionWith(named);
 
-    /// <summary>Persists the record for the next daemon process. The record does not change during this call.</summary>
+    /// <summary>Persists the record for the next daemon process. The caller ensures that the record does not change
+    /// during this call.</summary>
     protected virtual void Save()
     {
     }

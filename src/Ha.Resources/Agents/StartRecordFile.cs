@@ -3,8 +3,8 @@ using Ha.Resources.Linux;
 
 namespace Ha.Resources.Agents;
 
-/// <summary>A <see cref="StartRecord"/> stored in a file next to the cluster log, so that it survives a daemon restart.
-/// It is valid for one boot of the host.</summary>
+/// <summary>A <see cref="StartRecord"/> stored in a file next to the replicated log, so that it survives a daemon
+/// restart. It is valid for one boot of the host.</summary>
 public sealed class StartRecordFile : StartRecord
 {
     private const string FileName = "started";
@@ -30,10 +30,11 @@ public sealed class StartRecordFile : StartRecord
     /// <summary>An identifier of the host's current boot; empty if it cannot be determined.</summary>
     public string Boot => _boot;
 
-    /// <summary>Loads the record; call this before opening the cluster log. If there is no record for this boot,
-    /// nothing counts as started, unless the cluster log was written during this boot. In that case a daemon ran
-    /// without keeping a record, and any resource may be running.</summary>
-    /// <param name="folder">The directory of the cluster log.</param>
+    /// <summary>Loads the record. Call this before opening the replicated log.</summary>
+    /// <remarks>If there is no record for this boot, nothing counts as started. The exception is a replicated log that
+    /// was written during this boot: a daemon then ran without keeping a record, so any resource may be
+    /// running.</remarks>
+    /// <param name="folder">The directory of the replicated log.</param>
     /// <param name="now">The current wall-clock time.</param>
     public static StartRecordFile Open(string folder, DateTimeOffset now)
     {
@@ -85,8 +86,8 @@ public sealed class StartRecordFile : StartRecord
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // If the disk is not writable at all, the node cannot write the cluster log either, so it has no vote and
-            // starts nothing.
+            // If the disk is not writable at all, the node cannot write the replicated log either, so it has no vote
+            // and starts nothing.
         }
     }
 

@@ -44,7 +44,8 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
     public Task<string> CommitRecord(SyncRecord? seen, SyncRecord next, CancellationToken cancel) =>
         facts.SetOption(_record, seen?.Text ?? "", next.Text, cancel);
 
-    /// <summary>The IDs of the promotion polls that other nodes currently have open.</summary>
+    /// <summary>The IDs of the promotion polls (requests for this node's position; see <see cref="PromotionPoll"/>)
+    /// that other nodes have open.</summary>
     /// <remarks>A poll that was started to replace an earlier primary is obsolete and is left out.</remarks>
     public IEnumerable<string> OpenPolls => Others.Select(node => facts.Attribute(node, _question))
         .OfType<string>().Where(text => text.Split('|') is [.., var primary] && primary == (Record?.Primary ?? "-"));
@@ -68,9 +69,9 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
         string.Create(CultureInfo.InvariantCulture, $"{pollId} {own.SystemId} {own.Position} {(own.IsAtRest ? "rest" : "primary")}"),
         cancel);
 
-    /// <summary>Publishes this node's final position after it stopped being the primary of the given sync record. No
-    /// poll is needed, because only a promotion can advance the position again, and that commits a new record
-    /// first.</summary>
+    /// <summary>Publishes this node's final position after it has stopped being the primary named in the record. A
+    /// promotion candidate can use this position without asking for it. The position cannot become stale, because only
+    /// a promotion advances it, and a promotion first commits a new record.</summary>
     public Task<string> PublishFinalPosition(SyncRecord record, DataReport own, CancellationToken cancel) =>
         PublishPosition(EndOf(record), own, cancel);
 
@@ -93,8 +94,9 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
         .OfType<DataReport>()
         .ToValueList();
 
-    /// <summary>Publishes that this node's server is the primary, the position at which its timeline began, and whether
-    /// former primaries can be rewound from it yet.</summary>
+    /// <summary>Publishes that this node's server is the primary.</summary>
+    /// <param name="fork">The LSN at which its timeline began; null if unknown.</param>
+    /// <param name="isReady">True once a former primary can be rewound from this server.</param>
     public Task<string> PublishPrimary(ulong? fork, bool isReady, CancellationToken cancel) =>
         SetIfChanged(_primary, $"{WalPosition.TextOf(fork ?? 0)} {(isReady ? "ready" : "new")}", cancel);
 
@@ -117,9 +119,10 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
         facts.Attribute(node, _score), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var score)
             ? score : null;
 
-    /// <summary>True if this node is the recorded primary and a standby could replace it immediately. Enough
-    /// synchronous standbys must be members with a positive score that one of them has every acknowledged transaction,
-    /// and that the others can acknowledge the new primary's commits.</summary>
+    /// <summary>True if this node is the recorded primary and a standby could replace it immediately. Only synchronous
+    /// standbys that are cluster members and have a positive promotion score count. There must be enough of them to
+    /// include one with every acknowledged transaction, and to leave enough others to acknowledge the new primary's
+    /// commits.</summary>
     public bool HasSuccessors
     {
         get

@@ -2,11 +2,11 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Database;
 
-/// <summary>A node's answer to a promotion poll, which takes place after the primary has stopped or was
-/// fenced.</summary>
+/// <summary>A node's replication position, which it reports to a promotion candidate after the primary has stopped or
+/// was fenced.</summary>
 /// <param name="SystemId">The identifier of the node's database; 0 if it has none.</param>
-/// <param name="Position">The node's replication position.</param>
-/// <param name="IsAtRest">True if the node's server is not a running primary: it is shut down or is a standby.</param>
+/// <param name="Position">The end of the node's replication log.</param>
+/// <param name="IsAtRest">True if the node's server accepts no writes: it is shut down or is a standby.</param>
 public sealed record DataReport(string Node, ulong SystemId, WalPosition Position, bool IsAtRest);
 
 /// <summary>The input of a promotion decision.</summary>
@@ -41,14 +41,14 @@ public abstract record PromotionAnswer
     /// <summary>The node may be promoted once it has caught up with <paramref name="Node"/>.</summary>
     public sealed record After(string Node, WalPosition Position) : PromotionAnswer;
 
-    /// <summary>The node may not be promoted, based on the answers received so far. <paramref name="Next"/> is advice
-    /// for the administrator.</summary>
+    /// <summary>The node may not be promoted, based on the positions that the other nodes have reported so far.
+    /// <paramref name="Next"/> is advice for the administrator.</summary>
     public sealed record No(string Reason, string Next) : PromotionAnswer;
 }
 
-/// <summary>Pure logic that decides whether a standby may be promoted without losing acknowledged transactions. Enough
-/// of the synchronous standbys (voters) must have reported their position that one of them is certain to have every
-/// such transaction, and the candidate must have caught up with the most advanced of them.</summary>
+/// <summary>Pure logic that decides whether a standby may be promoted without losing acknowledged transactions. Two
+/// conditions must hold. Enough synchronous standbys must have reported their positions to include one that has every
+/// acknowledged transaction. And the candidate must have caught up with the most advanced of them.</summary>
 public static class PromotionChecks
 {
     /// <summary>The cluster option that accepts data loss for <c>ha:postgresql</c>.</summary>
@@ -141,8 +141,8 @@ public static class PromotionChecks
                 $"bring back {record.Primary}; or raise max_loss");
     }
 
-    // Handles the first promotion. Every member must have answered, and the candidate must have caught up with the most
-    // advanced one.
+    // Decides on the first promotion. Every member must have reported its position, and the candidate must have caught
+    // up with the most advanced one.
     private static PromotionAnswer First(PromotionView view)
     {
         var foreign = view.Reports

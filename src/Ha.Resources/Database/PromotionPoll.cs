@@ -10,8 +10,8 @@ internal interface ICandidate
 
     Action<string> Log { get; }
 
-    /// <summary>True while the server must stay disconnected from the old primary because of a promotion
-    /// poll.</summary>
+    /// <summary>True while the server must stay disconnected from the old primary, because it has reported its position
+    /// for a promotion (see <see cref="StandbyPromise"/>).</summary>
     bool MustStayDetached { get; }
 
     /// <summary>The number of bytes that may be lost under asynchronous replication; null if no loss is
@@ -31,7 +31,8 @@ internal interface ICandidate
     /// may still be receiving.</summary>
     Task<bool> Detach(CancellationToken cancel);
 
-    /// <summary>Decides whether the server may be promoted, based on the answers received so far.</summary>
+    /// <summary>Decides whether the server may be promoted, based on the positions that the other nodes have reported
+    /// so far.</summary>
     PromotionAnswer May(PromotionView view) => PromotionChecks.May(view);
 
     /// <summary>Catches up with a more advanced node. Returns an error message, or empty on success.</summary>
@@ -42,31 +43,30 @@ internal interface ICandidate
 /// positions, and determines when the local server may be promoted safely.</summary>
 internal sealed class PromotionPoll(ICandidate server)
 {
-    // This timeout and s_preparedFor together must stay well below the time for which answering nodes stay detached
-    // from the old primary (StandbyPromise).
+    // How long a promotion waits for the other nodes' positions. This timeout plus the maximum age of an early poll
+    // must stay well below StandbyPromise.Length, after which those nodes may reconnect to the old primary.
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
 
     // The retry delay while a newly started server does not accept connections yet.
     private static readonly TimeSpan s_startingDelay = TimeSpan.FromMilliseconds(10);
 
-    // The maximum age at which an early poll is reused. It must be far below the time for which answering nodes stay
-    // detached from the old primary.
+    // The maximum age at which a poll that Prepare started ahead of the promote action is still used. It must be far
+    // below StandbyPromise.Length, after which the other nodes may reconnect to the old primary.
     private static readonly TimeSpan s_preparedFor = TimeSpan.FromSeconds(10);
 
     private long _pollCount;
     private (string Question, long At)? _prepared;
     private bool _hasFailed;
 
-    /// <summary>True while this node has an early promotion poll open. Its score is then frozen so that it remains the
-    /// candidate even if another node is slightly ahead, because fetching the difference is faster than changing the
-    /// candidate.</summary>
+    /// <summary>True while a poll that <see cref="Prepare"/> started ahead of the promote action is open. The agent
+    /// does not update this node's promotion score during that time, so the node remains the candidate even if another
+    /// node is slightly ahead. Fetching the difference is faster than changing the candidate.</summary>
     public bool HasOpenPoll => _prepared is not null && !_hasFailed;
 
-    /// <summary>Starts the promotion poll early, as soon as the primary's host has left the cluster or its server has
-    /// exited. The poll then overlaps with fencing and scheduling, and the answers are ready when the promote action
-    /// arrives.</summary>
-    /// <remarks>Answering nodes detach from the primary, which blocks its clients' commits. So no poll starts if only
-    /// the daemon on the primary's host is down, since that daemon will restart.</remarks>
+    /// <summary>Starts the poll ahead of the promote action, as soon as the primary's host has left the cluster or its
+    /// server has exited. The poll then overlaps with fencing and scheduling.</summary>
+    /// <remarks>Nodes disconnect from the primary before they answer, which blocks its clients' commits. So no poll
+    /// starts if only the daemon on the primary's host is down, since that daemon will restart.</remarks>
     public async Task Prepare(CancellationToken cancel)
     {
         var (facts, cluster) = (server.Facts, server.Facts.Cluster);
@@ -115,8 +115,8 @@ internal sealed class PromotionPoll(ICandidate server)
         return isFree ? refused : "the server does not let go of its primary";
     }
 
-    // Demoting the failed primary can clear its Unfit score. An open poll stays valid in that case, so that it need not
-    // be repeated.
+    // True if the primary's server has exited, which its Unfit score shows. Demoting the failed primary can clear that
+    // score. The result then stays true while a poll is open, so that the poll need not be repeated.
     private bool HasEnded(string primary) => server.Facts.ScoreOf(primary) is { } score
         ? score == PromotionScoreRules.Unfit
         : _prepared is not null && server.Facts.PrimaryAt(primary) is null;

@@ -41,9 +41,9 @@ public static class PromotionScoreRules
     /// <summary>The score of a running standby that was the most recent primary.</summary>
     public const int LastPrimary = 900;
 
-    /// <summary>The score of a node whose primary has exited while standbys can replace it. It prevents the node's
-    /// promotion. Removing the score would not be enough, because a daemon that has just started has no score
-    /// either.</summary>
+    /// <summary>The score of a primary whose server has exited while standbys can replace it. It prevents that node
+    /// from being promoted again. Removing the score would not be enough, because a daemon that has just started has no
+    /// score either.</summary>
     public const int Unfit = -1;
 
     /// <summary>The score of the most advanced synchronous standby. The others get one point less for each standby

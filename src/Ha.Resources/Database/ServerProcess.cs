@@ -159,9 +159,9 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
         }
     }
 
-    // Finds the main process. With a lock file, it is the process whose PID inside its own namespace matches the file;
-    // parentage is not used because an orphan of a killed server looks like a main process until it sets its title.
-    // Without a lock file, it is the server process whose parent is not a server process.
+    // Finds the main process. If the lock file names a PID, the main process is the one with that PID in its own PID
+    // namespace. Otherwise it is the server process whose parent is not a server process. The lock file is preferred
+    // because an orphan of a killed server looks like a main process until it sets its title.
     private int? FindMainProcess(int? named)
     {
         var all = All();

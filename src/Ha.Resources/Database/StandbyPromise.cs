@@ -1,18 +1,19 @@
 namespace Ha.Resources.Database;
 
-/// <summary>A standby's promise to stay disconnected from a primary that a promotion candidate is replacing. It ensures
-/// that the position the standby reported does not advance, and that an old primary that is still running gets no
-/// acknowledgments from it. The promise ends when it expires or when the primary changes, and does not revive if the
-/// same primary returns.</summary>
+/// <summary>A standby's obligation to stay disconnected from the old primary after it has reported its position to a
+/// promotion candidate. This keeps the reported position valid, and denies acknowledgments to an old primary that is
+/// still running. The obligation ends when it expires or the primary changes, and does not come back if the same
+/// primary returns.</summary>
 internal sealed class StandbyPromise(TimeProvider time)
 {
-    /// <summary>The time after which a promise expires.</summary>
+    /// <summary>How long the standby stays disconnected if no new primary is promoted.</summary>
     public static readonly TimeSpan Length = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
     private (string? Primary, long At)? _given;
 
-    /// <summary>The number of promises given so far.</summary>
+    /// <summary>The number of calls of <see cref="Give"/> so far. A change shows that the standby was disconnected in
+    /// the meantime.</summary>
     public int Count { get; private set; }
 
     /// <summary>Starts or renews the promise to stay disconnected from the given primary.</summary>
@@ -24,8 +25,8 @@ internal sealed class StandbyPromise(TimeProvider time)
         }
     }
 
-    /// <summary>True if the latest promise is still in effect. Call this whenever the primary may have changed, so that
-    /// the promise ends.</summary>
+    /// <summary>True if the standby must still stay disconnected from the old primary. Call this whenever the primary
+    /// may have changed, because a change is detected only here.</summary>
     /// <param name="primary">The current primary.</param>
     public bool Holds(string? primary)
     {

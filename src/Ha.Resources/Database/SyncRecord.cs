@@ -3,19 +3,20 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Database;
 
-/// <summary>The committed record of which nodes hold a database's acknowledged transactions: each one is on the primary
-/// and on at least <paramref name="Needed"/> of the voters. It is stored in the cluster log, and is updated before the
-/// primary weakens its synchronous replication settings and after it strengthens them.</summary>
+/// <summary>Records which nodes hold a database's acknowledged transactions. Each such transaction is on the primary
+/// and on at least <paramref name="Needed"/> of the synchronous standbys. The record is stored as a cluster option in
+/// the replicated log. The primary commits a new record before it weakens its synchronous replication settings, and
+/// after it strengthens them.</summary>
 /// <param name="Serial">A number that increases with each record.</param>
 /// <param name="SystemId">The database's identifier; for PostgreSQL, the system identifier from initdb.</param>
 /// <param name="Primary">The node that was most recently promoted or is about to be. It has every acknowledged
 /// transaction.</param>
-/// <param name="Voters">The sorted names of the standbys whose acknowledgments count. The primary may be listed for a
-/// while after its promotion.</param>
-/// <param name="Needed">The number of voters that have a transaction before it is acknowledged; 0 for asynchronous
+/// <param name="Voters">The sorted names of the synchronous standbys, whose acknowledgments count. The primary may be
+/// listed for a while after its promotion.</param>
+/// <param name="Needed">How many of those standbys have a transaction before it is acknowledged; 0 for asynchronous
 /// replication.</param>
-/// <param name="Reached">A position that the primary's log is known to have reached, used to bound the loss under
-/// asynchronous replication.</param>
+/// <param name="Reached">A position that the primary's log is known to have reached. PostgreSQL uses it to limit the
+/// loss under asynchronous replication. For MariaDB and Redis it is the position at the promotion.</param>
 public sealed record SyncRecord(
     long Serial, ulong SystemId, string Primary, ValueList<string> Voters, int Needed, WalPosition Reached)
 {

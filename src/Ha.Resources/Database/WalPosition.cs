@@ -3,7 +3,8 @@ using System.Globalization;
 namespace Ha.Resources.Database;
 
 /// <summary>A position in a database's replication log, ordered by timeline and then by LSN.</summary>
-/// <param name="Timeline">The timeline, which starts at 1 and increases with each promotion.</param>
+/// <param name="Timeline">The timeline, which starts at 1 and increases with each promotion. The MariaDB and Redis
+/// agents count promotions themselves and call this number the era.</param>
 /// <param name="Lsn">The byte offset in the log; for MariaDB and MySQL, the transaction number.</param>
 public readonly record struct WalPosition(int Timeline, ulong Lsn) : IComparable<WalPosition>
 {

@@ -31,11 +31,11 @@ public static class FencingDevices
     /// <summary>The default timeout of a fencing action.</summary>
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(60);
 
-    /// <summary>Returns the ways to fence a target, in the order to try them. Each is a list of devices that must all
-    /// succeed.</summary>
+    /// <summary>Returns the alternatives for fencing a target, in the order to try them. Each is a list of devices that
+    /// must all succeed.</summary>
     /// <remarks>If the target has fencing levels, only those are used, in index order. A level with a missing device is
     /// skipped, because part of a level would not isolate the node. Without levels, each device that can fence the
-    /// target is a separate attempt. If watchdog fencing is enabled, the node's watchdog comes last.</remarks>
+    /// target is a separate alternative. If watchdog fencing is enabled, the node's watchdog comes last.</remarks>
     public static ValueList<ValueList<Primitive>> Attempts(Configuration configuration, string target)
     {
         var attempts = DeviceAttempts(configuration, target);
@@ -123,9 +123,9 @@ public static class FencingDevices
         device.Parameters.OrderBy(set => set.Score).SelectMany(set => set.Values)
             .Select(pair => new KeyValuePair<string, string>(pair.Name, pair.Value ?? "")));
 
-    /// <summary>True if a device lists the node as a target, or does not restrict its targets. A device whose targets
-    /// would have to be queried (<c>pcmk_host_check</c> is dynamic-list or status) is simply tried, because its agent
-    /// rejects unknown hosts.</summary>
+    /// <summary>True if a device lists the node as a target, or does not restrict its targets. If
+    /// <c>pcmk_host_check</c> is dynamic-list or status, the result is true without querying the device, because its
+    /// agent rejects unknown hosts anyway.</summary>
     public static bool CanFence(Primitive device, string target)
     {
         var parameters = ParametersOf(device);

@@ -5,8 +5,8 @@ using Ha.Resources.Linux.Processes;
 namespace Ha.Resources.Linux;
 
 /// <summary>Reads and writes small files, mostly in /proc and the cgroup file system, with plain system calls. Every
-/// operation accesses several such files, and .NET streams would stat and lock each one, and throw if the process has
-/// exited.</summary>
+/// resource operation accesses several such files. .NET streams would stat and lock each file, and would throw for the
+/// /proc entry of a process that has exited.</summary>
 internal static unsafe class KernelFile
 {
     private const int WriteOnly = 1;

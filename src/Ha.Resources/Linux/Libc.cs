@@ -3,8 +3,8 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Ha.Resources.Linux;
 
-/// <summary>The imports from the C library, under their C names; the man pages describe them. Projects that cannot see
-/// this class declare the few that they need themselves.</summary>
+/// <summary>The P/Invoke declarations for the C library, under their C names; see the man pages. Projects that cannot
+/// access this internal class declare the few functions that they need themselves.</summary>
 /// <remarks>Functions without <c>SetLastError</c>, such as <c>close</c>, leave the saved errno of an earlier call
 /// unchanged. Error paths rely on that.</remarks>
 internal static unsafe partial class Libc

@@ -1,8 +1,8 @@
 namespace Ha.Resources.Watchdog;
 
-/// <summary>Persists watchdog fencing state across daemon restarts within one boot: that other nodes rely on this
-/// node's watchdog, and when a majority last confirmed contact with it. A restarted daemon must honor the same deadline
-/// before it has any other cluster state.</summary>
+/// <summary>Persists the watchdog fencing state across daemon restarts within one boot. The state shows that other
+/// nodes rely on this node's watchdog, and when a majority last confirmed contact with this node. A restarted daemon
+/// needs it to meet the reset deadline that the other nodes expect, even before it has rejoined the cluster.</summary>
 public interface IWatchdogRecord
 {
     /// <summary>Returns the state that a previous daemon process saved, or null if there is none.</summary>
@@ -15,7 +15,7 @@ public interface IWatchdogRecord
 }
 
 /// <summary>The watchdog fencing state that is saved for the next daemon process.</summary>
-/// <param name="Promise">The time after the last confirmed contact at which other nodes may assume that this node has
-/// reset itself.</param>
+/// <param name="Promise">The reset deadline, measured from the last confirmed contact. After it, other nodes may assume
+/// that this node has reset itself.</param>
 /// <param name="SinceHeard">The time since a majority last confirmed contact with this node.</param>
 public sealed record SavedWatchdogState(TimeSpan Promise, TimeSpan SinceHeard);

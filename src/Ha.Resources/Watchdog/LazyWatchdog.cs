@@ -1,7 +1,7 @@
 namespace Ha.Resources.Watchdog;
 
-/// <summary>Opens the watchdog device only when it is first fed. Opening it restarts its timer, which could postpone a
-/// reset that the previous daemon process left pending and that other nodes rely on.</summary>
+/// <summary>Opens the watchdog device only when it is first fed. Opening the device restarts its timer. That could
+/// postpone a reset that the previous daemon process left pending and that other nodes rely on.</summary>
 /// <param name="open">Opens the device.</param>
 public sealed class LazyWatchdog(Func<IWatchdog> open) : IWatchdog
 {

@@ -9,8 +9,9 @@ namespace Ha.Resources.Watchdog;
 /// <param name="SinceActive">The time since the node was last in an active epoch; zero while it is in one.</param>
 public sealed record WatchdogView(bool IsActive, bool RunsSomething, string? NoQuorumPolicy, TimeSpan SinceActive)
 {
-    /// <summary>The time after the last confirmed contact with a majority at which other nodes may assume that this
-    /// node has reset itself. Null if watchdog fencing is not in use.</summary>
+    /// <summary>The reset deadline under watchdog fencing, measured from the last confirmed contact with a majority.
+    /// After it, other nodes may assume that this node has reset itself. Null if watchdog fencing is not in
+    /// use.</summary>
     public TimeSpan? Promise { get; init; }
 
     /// <summary>The time since a majority last confirmed contact with this node.</summary>

@@ -18,8 +18,9 @@ public sealed class WatchdogFeeder(IWatchdog device, TimeSpan timeout) : IDispos
     /// <summary>The interval at which the watchdog is fed.</summary>
     public TimeSpan Interval => timeout / FeedsPerTimeout;
 
-    /// <summary>Feeds the watchdog once if the node's state allows it. After one refusal it is never fed again, except
-    /// under watchdog fencing, where feeding resumes if the other nodes confirm contact in time.</summary>
+    /// <summary>Feeds the watchdog once if <see cref="WatchdogChecks.ShouldFeed"/> allows it. Without watchdog fencing,
+    /// one skipped feed is final and the host will be reset. With watchdog fencing, feeding resumes if the other nodes
+    /// confirm contact in time.</summary>
     /// <returns>False if the watchdog is being left to expire.</returns>
     /// <exception cref="IOException">Writing to the device failed.</exception>
     public bool TryFeed(WatchdogView view)

@@ -5,8 +5,9 @@ using Akka.Dispatch;
 
 namespace Ha.Simulation.Daemons;
 
-/// <summary>A reusable actor system that hosts one simulated daemon at a time. It is also an Akka setup object, through
-/// which the scheduler and dispatcher that Akka creates by name find the current daemon.</summary>
+/// <summary>A reusable actor system that hosts one simulated daemon at a time. Akka creates the scheduler and the
+/// dispatcher by class name, so they cannot be given arguments. This class is therefore also an Akka setup object,
+/// through which they find the current daemon.</summary>
 internal sealed class SimulatedActorSystem : Setup
 {
     private static readonly Config s_config = ConfigurationFactory.ParseString(
@@ -31,7 +32,8 @@ internal sealed class SimulatedActorSystem : Setup
         }
         """);
 
-    /// <summary>The pool size per thread. Only the most extreme runs use more actor systems than this.</summary>
+    /// <summary>The maximum number of idle actor systems that each thread keeps for reuse. Very few runs need
+    /// more.</summary>
     private const int MaxPooled = 16;
 
     // Pooled because creating an actor system takes 2 ms and each run needs several.
@@ -104,8 +106,9 @@ internal sealed class SimulatedActorSystem : Setup
         }
     }
 
-    // Runs the deferred mailboxes outside the simulation. Scheduling the guardian actors inside it would consume the
-    // seed's random numbers, so a reused actor system would give a different run than a new one.
+    // Runs the deferred mailboxes directly, not through the simulation's event loop. The event loop would spend the
+    // seed's random numbers on Akka's guardian actors, and a reused actor system would then give a different run than a
+    // new one.
     private void RunDeferred()
     {
         while (_left.TryDequeue(out var mailbox))
@@ -115,8 +118,8 @@ internal sealed class SimulatedActorSystem : Setup
     }
 }
 
-/// <summary>Creates the dispatcher that routes actor turns to the simulated daemon. Akka loads this class by name from
-/// the configuration.</summary>
+/// <summary>Creates the dispatcher that passes the actors' mailbox runs to the simulated daemon. Akka loads this class
+/// by name from the configuration.</summary>
 internal sealed class DaemonDispatcherConfigurator : MessageDispatcherConfigurator
 {
     private readonly DaemonDispatcher _dispatcher;
@@ -134,8 +137,8 @@ internal sealed class DaemonDispatcherConfigurator : MessageDispatcherConfigurat
     public override MessageDispatcher Dispatcher() => _dispatcher;
 }
 
-/// <summary>An Akka dispatcher that queues actor turns in the simulation instead of running them on a thread
-/// pool.</summary>
+/// <summary>An Akka dispatcher that queues mailbox runs in the simulation's event loop instead of running them on a
+/// thread pool.</summary>
 internal sealed class DaemonDispatcher(MessageDispatcherConfigurator configurator, SimulatedActorSystem seat)
     : MessageDispatcher(configurator)
 {

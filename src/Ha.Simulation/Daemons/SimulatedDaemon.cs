@@ -4,8 +4,8 @@ using Ha.Actors.Runtime;
 
 namespace Ha.Simulation.Daemons;
 
-/// <summary>One incarnation of the daemon on a simulated host: an actor system whose turns and timers run on the
-/// simulation's event loop. It can be suspended, as by SIGSTOP or a hypervisor, its wall clock can jump, and it can be
+/// <summary>One run of the daemon on a simulated host: an actor system whose actors and timers run on the simulation's
+/// event loop. The daemon can be suspended, as by SIGSTOP or a hypervisor, and its wall clock can jump. It can be
 /// killed at any time without its actors being notified.</summary>
 public sealed class SimulatedDaemon : IDisposable
 {
@@ -27,7 +27,7 @@ public sealed class SimulatedDaemon : IDisposable
     /// <summary>The daemon's actor system.</summary>
     public ActorSystem System => _seat.System;
 
-    /// <summary>Canceled when the daemon is killed.</summary>
+    /// <summary>A token that is canceled when the daemon is killed.</summary>
     public CancellationToken End => _end.Token;
 
     /// <summary>True while the daemon is suspended.</summary>
@@ -46,8 +46,8 @@ public sealed class SimulatedDaemon : IDisposable
     /// <summary>The host's time of day.</summary>
     public DateTimeOffset WallClock => _world.WallClock + WallClockJump;
 
-    /// <summary>Subscribes to events of a type on the event stream. The callback runs synchronously in the publishing
-    /// actor's turn.</summary>
+    /// <summary>Subscribes to events of one type on Akka's event stream. The callback runs synchronously, inside the
+    /// actor that publishes the event.</summary>
     public void Subscribe<T>(Action<T> callback)
     {
         var listener = new CallbackRef(System, happened => callback((T)happened));
@@ -55,7 +55,7 @@ public sealed class SimulatedDaemon : IDisposable
         System.EventStream.Subscribe(listener, typeof(T));
     }
 
-    /// <summary>Suspends the daemon. Its actor turns and timers are held until it resumes.</summary>
+    /// <summary>Suspends the daemon. None of its actors or timers run until it resumes.</summary>
     public void Pause()
     {
         IsPaused = true;
@@ -71,7 +71,7 @@ public sealed class SimulatedDaemon : IDisposable
         held.ForEach(action => action());
     }
 
-    /// <summary>Kills the daemon between two actor turns. Its pending turns and timers never run.</summary>
+    /// <summary>Kills the daemon. Its actors process no more messages, and its pending timers never fire.</summary>
     public void Kill()
     {
         _end.Cancel();

@@ -12,8 +12,8 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
 {
     private const int HeartbeatsUntilLost = 5;
 
-    // Scales down UnknownDropPercent: losing a message on an established connection is much rarer than corosync
-    // dropping one in a new ring.
+    // The embedded engine loses messages at EngineFaults.UnknownDropPercent divided by this number. Loss on an
+    // established connection is much rarer than the corosync drops that the percentage describes.
     private const int LossDivisor = 50;
 
     private static readonly TimeSpan s_maxLatency = TimeSpan.FromMilliseconds(1);
@@ -124,7 +124,8 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
     }
 
     /// <inheritdoc/>
-    /// <remarks>In half of the cases, only the link to one other host breaks instead, in both directions.</remarks>
+    /// <remarks>Half of the time, this implementation injects a different fault: it cuts the link between the node and
+    /// one random host, in both directions.</remarks>
     public void Mute(uint node, bool isMute)
     {
         if (isMute && _random.Next(2) == 0)
@@ -322,7 +323,8 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
         });
     }
 
-    // A probe of the peer's kernel and its reply; both directions must be open.
+    // Simulates a probe that asks the peer's kernel whether a daemon is listening. The reply arrives only if the
+    // network works in both directions.
     private void ProbeHost(EmbeddedHost from, EmbeddedHost to) => Transmit(from, to, () =>
     {
         if (_isPowered(to.Node) && !to.IsFrozen)

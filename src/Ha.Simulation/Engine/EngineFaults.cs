@@ -10,30 +10,31 @@ public sealed record EngineFaults
     /// <summary>How long the engine takes to detect a lost member (corosync's token plus consensus timeouts).</summary>
     public TimeSpan DetectionTime { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>The maximum time for which a new ring rejects messages while corosync's services synchronize.</summary>
+    /// <summary>The maximum time for which corosync rejects messages after a membership change (a new ring), while its
+    /// services synchronize.</summary>
     public TimeSpan LongestSync { get; init; } = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The maximum delay of the quorum notification after the membership change. The notification may also
-    /// arrive first.</summary>
+    /// <summary>The maximum time by which corosync's quorum notification lags behind its membership notification. The
+    /// quorum notification may also arrive first.</summary>
     public TimeSpan LatestQuorum { get; init; } = TimeSpan.FromMilliseconds(20);
 
     /// <summary>The maximum difference between the times at which two members receive the same message.</summary>
     public TimeSpan LongestLag { get; init; }
 
-    /// <summary>The probability, in percent, that a new ring breaks again before all members have been notified of
-    /// it.</summary>
+    /// <summary>The probability, in percent, that a new corosync ring (membership) breaks again before all members have
+    /// been notified of it.</summary>
     public int AbortPercent { get; init; }
 
-    /// <summary>The probability, in percent, that a member of a new ring drops the first messages from a node that it
-    /// does not know yet.</summary>
+    /// <summary>The probability, in percent, that a member of a new corosync ring drops the first messages from another
+    /// node because it does not recognize the sender yet.</summary>
     public int UnknownDropPercent { get; init; }
 
-    /// <summary>The probability, in percent, that a dead process stays in the process group for the next two ring
-    /// changes.</summary>
+    /// <summary>The probability, in percent, that corosync keeps listing a dead daemon in its process group (CPG) for
+    /// the next two membership changes.</summary>
     public int GhostPercent { get; init; }
 
-    /// <summary>The probability, in percent, that a dead process leaves the group several seconds late, so it may still
-    /// be listed when its successor joins.</summary>
+    /// <summary>The probability, in percent, that corosync removes a dead daemon from its process group (CPG) several
+    /// seconds late. The dead daemon may then still be listed when the restarted one joins.</summary>
     public int LingerPercent { get; init; }
 
     /// <summary>True if a restarted daemon gets the same process ID as its predecessor.</summary>

@@ -15,7 +15,7 @@ public sealed class SimulatedLink : IClusterLink
         Name = name;
     }
 
-    /// <summary>This daemon's identity in the process group.</summary>
+    /// <summary>This daemon's node ID and process ID, which identify it to the engine.</summary>
     public LinkMember Self { get; }
 
     /// <summary>The node's name.</summary>

@@ -4,8 +4,9 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Engine;
 
-/// <summary>Simulates Akka.Cluster as the embedded engine sees it. Two daemons that can reach each other learn of each
-/// other as members, each after its own random delay. A member may be dropped and then rejoin.</summary>
+/// <summary>Simulates the member discovery that Akka.Cluster provides to the embedded engine. Two daemons that can
+/// reach each other discover each other, each after its own random delay. A member may be dropped and then
+/// rejoin.</summary>
 /// <param name="random">The source of all random choices.</param>
 /// <param name="after">Schedules a callback after a delay.</param>
 /// <param name="hears">Returns true if the first member receives packets from the second.</param>

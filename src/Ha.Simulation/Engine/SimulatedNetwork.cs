@@ -331,7 +331,8 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
     private TimeSpan Lag() =>
         Faults.LongestLag == TimeSpan.Zero ? TimeSpan.Zero : Faults.LongestLag * _random.NextDouble();
 
-    // Each call supersedes the earlier ones: a ring forms only after the delay has passed with no further change.
+    // Schedules the formation of new rings. Each call cancels the earlier ones, so rings form only after the delay has
+    // passed with no further change.
     private void Reform(TimeSpan at, TimeSpan after)
     {
         var version = ++_version;

@@ -4,8 +4,9 @@ using Ha.Simulation.Invariants;
 
 namespace Ha.Simulation.Fakes;
 
-/// <summary>The simulated resource agents of one daemon on one host. Resources exist only as ground-truth state. Like
-/// real agent processes, calls continue while the daemon is suspended.</summary>
+/// <summary>The simulated resource agents of one daemon on one host. They start no processes and only update the host's
+/// <see cref="SimulatedHostTruth"/>. Like real agent processes, their calls continue while the daemon is
+/// suspended.</summary>
 internal sealed class SimulatedAgents(
     SimulatedScheduler scheduler, SimulatedHostTruth host, Random random, Func<AgentFaults> faults,
     IAgentWitness witness)
@@ -24,8 +25,8 @@ internal sealed class SimulatedAgents(
         witness.AgentBegins(host.Name, request);
         if (request.Agent.IsFencing)
         {
-            // Starting a fence device only means monitoring it from this host. Several hosts may do so at once, so it
-            // is not tracked in the ground truth.
+            // Starting a fence device only means monitoring it from this host. Several hosts may do so at once, so
+            // devices are not added to the host's running resources.
             await scheduler.Delay(took, CancellationToken.None);
             _ = request.Action == OperationName.Stop ? _devices.Remove(request.ResourceId)
                 : request.Action == OperationName.Start && _devices.Add(request.ResourceId);

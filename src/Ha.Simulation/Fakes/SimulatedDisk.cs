@@ -39,7 +39,8 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
     /// corrupted log was discarded.</summary>
     public Action<LogMeta, LogMeta?>? OnStored { get; set; }
 
-    /// <summary>Called when the contents of the mirrored production store differ from this disk.</summary>
+    /// <summary>Called with a description if this simulated disk and its mirror, the production log store on real
+    /// files, differ after a crash.</summary>
     public Action<string>? OnMismatch { get; set; }
 
     /// <summary>The production store on real files, which receives the same writes; null in most runs.</summary>

@@ -4,8 +4,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Fakes;
 
-/// <summary>Simulates the notification that a daemon receives when a resource's process exits. It usually arrives
-/// immediately, but may be late, be lost, or name a healthy resource instead.</summary>
+/// <summary>Simulates the notification that a daemon receives when a resource's process exits. The notification usually
+/// arrives immediately, but it may be late, get lost, or name a healthy resource instead.</summary>
 internal sealed class SimulatedExitNotifier(SimulatedCluster cluster)
 {
     private static readonly TimeSpan s_latest = TimeSpan.FromSeconds(10);

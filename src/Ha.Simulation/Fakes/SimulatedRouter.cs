@@ -8,9 +8,9 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Simulation.Fakes;
 
-/// <summary>One virtual router on one simulated host: the VRRP process, which runs the production state machine, and
-/// the daemon's reconcile loop for it. The process keeps running when the daemon is down. If the host freezes, the
-/// kernel keeps the address until its lifetime (the lease) expires.</summary>
+/// <summary>Simulates one virtual router on one host. It stands in for both the VRRP process, whose production state
+/// machine it runs, and the daemon's reconcile loop for that process. The process keeps running when the daemon is
+/// down. If the host freezes, the kernel keeps the address until its lease expires.</summary>
 internal sealed class SimulatedRouter
 {
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(2.5);
@@ -73,7 +73,8 @@ internal sealed class SimulatedRouter
         IsEnded = true;
     }
 
-    /// <summary>Allows the router to become active, after its promotion has been committed as an intent.</summary>
+    /// <summary>Gives a fenced router its grant, the permission to become active. The parameter is the grant's
+    /// number.</summary>
     public void Grant(ulong epoch)
     {
         (_epoch, _renewedAt, _isReported) = (epoch, _all.Now, true);

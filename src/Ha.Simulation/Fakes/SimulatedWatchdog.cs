@@ -2,8 +2,9 @@ using Ha.Resources.Watchdog;
 
 namespace Ha.Simulation.Fakes;
 
-/// <summary>One host's hardware watchdog: it reboots the host unless it is fed in time, even if the daemon has died. It
-/// also stores the watchdog record for the next daemon, until the host loses power.</summary>
+/// <summary>One host's hardware watchdog: it reboots the host unless it is fed in time, even if the daemon has died.
+/// This class also stores the <see cref="SavedWatchdogState"/> that a daemon leaves for its successor, until the host
+/// loses power.</summary>
 /// <param name="scheduler">The simulation's event loop.</param>
 /// <param name="timeout">The watchdog timeout.</param>
 /// <param name="bite">Reboots the host.</param>
@@ -36,7 +37,7 @@ internal sealed class SimulatedWatchdog(SimulatedScheduler scheduler, TimeSpan t
     /// <inheritdoc/>
     public void Disarm() => _pats++;
 
-    /// <summary>Cancels the countdown and erases the record.</summary>
+    /// <summary>Cancels the countdown and erases the saved watchdog state.</summary>
     public void LosePower() => (_pats, _record) = (_pats + 1, null);
 
     /// <inheritdoc/>

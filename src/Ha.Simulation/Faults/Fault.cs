@@ -1,57 +1,60 @@
 namespace Ha.Simulation.Faults;
 
-/// <summary>The failures, repairs and administrator requests that a simulation can inject. Amount and Salt refer to the
-/// properties of <see cref="Fault"/>.</summary>
+/// <summary>The failures, repairs and administrator requests that a simulation can inject. Each kind defines what
+/// <see cref="Fault.Amount"/> means for it.</summary>
 public enum FaultKind
 {
-    /// <summary>A host loses power and boots again after Amount ms; 0 leaves it off.</summary>
+    /// <summary>A host loses power and boots again after <see cref="Fault.Amount"/> milliseconds. If the amount is 0,
+    /// the host stays off.</summary>
     PowerLoss,
 
     /// <summary>A host is powered on.</summary>
     PowerOn,
 
-    /// <summary>The daemon is killed and restarts after Amount ms.</summary>
+    /// <summary>The daemon is killed and restarts after <see cref="Fault.Amount"/> milliseconds.</summary>
     ProgramKill,
 
-    /// <summary>The daemon is suspended for Amount ms.</summary>
+    /// <summary>The daemon is suspended for <see cref="Fault.Amount"/> milliseconds.</summary>
     ProgramPause,
 
-    /// <summary>The whole host is suspended for Amount ms and then receives a burst of old messages.</summary>
+    /// <summary>The whole host is suspended for <see cref="Fault.Amount"/> milliseconds and then receives a burst of
+    /// old messages.</summary>
     HostPause,
 
-    /// <summary>The wall clock jumps by Amount seconds.</summary>
+    /// <summary>A host's wall clock jumps by <see cref="Fault.Amount"/> seconds.</summary>
     ClockJump,
 
-    /// <summary>The network splits into two or three partitions chosen by Salt. If Amount is positive, the node is
-    /// isolated from all others instead.</summary>
+    /// <summary>The network splits into two or three random partitions. If <see cref="Fault.Amount"/> is positive, only
+    /// the fault's node is cut off from the others.</summary>
     Split,
 
     /// <summary>The network partition heals.</summary>
     Unsplit,
 
-    /// <summary>A node's outgoing packets are lost for Amount ms, which makes the ring flap.</summary>
+    /// <summary>A node's outgoing packets are lost for <see cref="Fault.Amount"/> milliseconds, which makes the
+    /// membership flap.</summary>
     OneWayCut,
 
-    /// <summary>The cluster engine crashes while the daemon keeps running, and restarts after Amount ms.</summary>
+    /// <summary>The cluster engine crashes while the daemon keeps running. The engine restarts after
+    /// <see cref="Fault.Amount"/> milliseconds.</summary>
     EngineCrash,
 
-    /// <summary>The engine rejects a node's outgoing messages for Amount ms.</summary>
+    /// <summary>The engine rejects a node's outgoing messages for <see cref="Fault.Amount"/> milliseconds.</summary>
     Clog,
 
     /// <summary>The next write to a disk fails.</summary>
     DiskError,
 
-    /// <summary>A disk is full for Amount ms.</summary>
+    /// <summary>A disk is full for <see cref="Fault.Amount"/> milliseconds.</summary>
     DiskFull,
 
-    /// <summary>From this point on, an fsync takes up to Amount ms.</summary>
+    /// <summary>From this point on, an fsync on the host takes up to <see cref="Fault.Amount"/> milliseconds.</summary>
     DiskSlow,
 
     /// <summary>A host loses power and a bit flips in its stored log.</summary>
     BitRot,
 
-    /// <summary>A host's resource agents begin to fail, hang and report false results, at rates chosen by
-    /// Salt.</summary>
+    /// <summary>A host's resource agents begin to fail, hang and report false results, at random rates.</summary>
     AgentTrouble,
 
     /// <summary>The resource agents on all hosts work normally again.</summary>
@@ -60,17 +63,19 @@ public enum FaultKind
     /// <summary>One of the resources that run on a host crashes.</summary>
     ResourceCrash,
 
-    /// <summary>Fencing begins to fail, be slow or report late, as chosen by Salt. If Amount is positive, all fence
-    /// devices are unreachable and report failure after Amount ms.</summary>
+    /// <summary>Fence devices begin to fail, act slowly or report late, at random. If <see cref="Fault.Amount"/> is
+    /// positive, all devices are unreachable instead, and their agents fail after that many milliseconds.</summary>
     FencingTrouble,
 
     /// <summary>Fencing works normally again.</summary>
     FencingWell,
 
-    /// <summary>An administrator sets one cluster property through a node, or Amount properties in a burst.</summary>
+    /// <summary>An administrator sets cluster properties through one node. <see cref="Fault.Amount"/> is the number of
+    /// properties; 0 means one.</summary>
     AddProperty,
 
-    /// <summary>Administrators set Amount cluster properties through every node at the same time.</summary>
+    /// <summary>Administrators set cluster properties through all nodes at the same time. <see cref="Fault.Amount"/> is
+    /// the number of properties per node; 0 means one.</summary>
     AddEverywhere,
 
     /// <summary>An administrator drains or undrains a node.</summary>
@@ -97,45 +102,49 @@ public enum FaultKind
     /// <summary>An administrator requests fencing of a node.</summary>
     FenceNode,
 
-    /// <summary>The last node receives a different log entry than was sent, as after memory corruption that checksums
-    /// cannot detect.</summary>
+    /// <summary>The next log entry is corrupted in the memory of one node, in a way that checksums cannot detect. The
+    /// affected node is always the last one by name.</summary>
     Alter,
 
-    /// <summary>A node misses the next messages from one other node, as when corosync does not know the sender yet. If
-    /// Amount is positive, it misses up to that many from every other node.</summary>
+    /// <summary>A node misses the next one or two messages from a random node, as when corosync does not recognize the
+    /// sender yet. If <see cref="Fault.Amount"/> is positive, the node misses up to that many messages from every other
+    /// node.</summary>
     Skip,
 
     /// <summary>Administrators undo their requests: maintenance mode, drained nodes and stopped resources.</summary>
     TakeBack,
 
-    /// <summary>Arms a fault, chosen by Salt, that fires Amount microseconds after the start of the next epoch in which
-    /// a node joins.</summary>
+    /// <summary>Waits for the next epoch that adds a member, and then injects a random failure, such as a partition or
+    /// a power loss. <see cref="Fault.Amount"/> is the delay after the start of the epoch, in microseconds.</summary>
     Ambush,
 
-    /// <summary>Arms a fault: when the next non-recurring operation completes, the other nodes miss the next messages
-    /// from its node.</summary>
+    /// <summary>Waits until a non-recurring operation completes on any node. The other nodes then miss that node's next
+    /// one or two messages, so the operation's result is lost.</summary>
     AmbushResult,
 
-    /// <summary>Arms a fault: when a start or promote has to wait for another operation on the same resource, the epoch
-    /// ends Amount ms later, in a way chosen by Salt.</summary>
+    /// <summary>Waits until a start or promote is queued behind another operation on the same resource. A daemon or an
+    /// engine then crashes, which ends the epoch. <see cref="Fault.Amount"/> is the delay before the crash, in
+    /// milliseconds.</summary>
     AmbushTurn,
 
-    /// <summary>Arms a cleanup: Amount microseconds after a failed stop is committed, which calls for fencing, an
-    /// administrator clears failures.</summary>
+    /// <summary>Waits until the result of a failed stop is committed, which requires the node to be fenced. An
+    /// administrator then clears failures, racing with the fencing. <see cref="Fault.Amount"/> is the delay before the
+    /// cleanup, in microseconds.</summary>
     AmbushFailure,
 
     /// <summary>From this point on, stop operations fail on all hosts.</summary>
     StopsFail,
 
-    /// <summary>From this point on, recurring monitors take up to Amount ms on all hosts.</summary>
+    /// <summary>From this point on, recurring monitors take up to <see cref="Fault.Amount"/> milliseconds on all
+    /// hosts.</summary>
     MonitorsSlow,
 
-    /// <summary>The daemon shuts down cleanly, moving its resources away first, and starts again Amount ms later. If
-    /// Amount is 0, the host reboots.</summary>
+    /// <summary>The daemon moves its resources away and shuts down cleanly. It starts again after
+    /// <see cref="Fault.Amount"/> milliseconds. If the amount is 0, the whole host reboots instead.</summary>
     Leave,
 
-    /// <summary>The daemon restarts without moving its resources, as during an upgrade, and is down for Amount
-    /// ms.</summary>
+    /// <summary>The daemon restarts without moving its resources, as during an upgrade. It is down for
+    /// <see cref="Fault.Amount"/> milliseconds.</summary>
     Restart,
 }
 

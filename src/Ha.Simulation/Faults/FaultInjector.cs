@@ -14,8 +14,8 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
 
     private int _requests;
 
-    /// <summary>The faults that fire on cluster events. The owner must register this object as an observer of the
-    /// cluster.</summary>
+    /// <summary>The faults that wait for a cluster event before they fire. The caller must register the returned object
+    /// as a witness of the cluster, so that it receives the events.</summary>
     public TriggeredFaults Ambushes => field ??= new TriggeredFaults(cluster, Apply);
 
     /// <summary>The number of faults injected so far.</summary>
@@ -276,7 +276,8 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
         .. s_resources.Select(id => new CibChange.SetMeta(id, "target-role", null, "")),
     ];
 
-    /// <summary>Returns a salt that makes an administrator request, such as a move, pick the given resource.</summary>
+    /// <summary>Returns a value for <see cref="Fault.Salt"/>, the fault's random seed, with which an administrator
+    /// request such as a move picks the given resource.</summary>
     public static int SaltOf(Random random, string resource)
     {
         var salt = random.Next(1_000_000);
@@ -339,9 +340,9 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
         var whole = cluster.Hosts.Count(other => other != host && !other.Disk.IsCorrupted
             && other.Disk.Meta.LogEpoch >= log.LastEpoch && other.Disk.LastIndex >= log.AcknowledgedIndex);
 
-        // The first lost disk is also safe: its node has no vote, so every majority of the other nodes includes one
-        // with the complete log. This requires an odd node count, because with an even count half of the nodes can form
-        // an epoch by fencing the rest.
+        // It is also safe to corrupt a disk while all other disks are intact. The damaged node cannot vote, so every
+        // majority of the other nodes includes one with the complete log. This requires an odd node count, because with
+        // an even count half of the nodes can form an epoch by fencing the rest.
         var isFirst = cluster.Hosts.All(other => other == host
             || (!other.Disk.IsCorrupted && other.Disk.Meta.LogEpoch > 0));
         return whole > cluster.Hosts.Count() / 2

@@ -6,8 +6,9 @@ namespace Ha.Simulation.Faults;
 /// of faults, so that common kinds do not mask rare ones.</summary>
 public static class FaultSchedule
 {
-    /// <summary>Seeds from this number on are "brief": their faults end early, so many more runs fit into the same
-    /// time. Most bugs appear after the first few faults. Lower seeds keep their full schedules.</summary>
+    /// <summary>The lowest seed that gives a "brief" run, whose fault schedule is cut off after 5 to 35 seconds. Most
+    /// bugs appear after the first few faults, and many more brief runs fit into the same time. Lower seeds run their
+    /// full schedules.</summary>
     public const int FirstBriefSeed = 10_000;
 
     // Nodes are isolated, boot alone and lose their engine while they wait for fencing that keeps failing.
@@ -18,7 +19,8 @@ public static class FaultSchedule
         FaultKind.FencingWell, FaultKind.AddProperty, FaultKind.DiskError, FaultKind.ClockJump, FaultKind.Clog,
     ];
 
-    // New epochs form within the same ring and exclude a suspended daemon, which then resumes with stale state.
+    // Nodes stall and miss messages while corosync's membership stays the same. A new epoch then excludes a suspended
+    // daemon, which later resumes with stale state.
     private static readonly FaultKind[] s_stalls =
     [
         FaultKind.ProgramPause, FaultKind.ProgramPause, FaultKind.Skip, FaultKind.Skip, FaultKind.AddEverywhere,
@@ -62,8 +64,8 @@ public static class FaultSchedule
     /// <param name="hasStore">True if the configuration has a promotable clone.</param>
     public static ValueList<Fault> Of(int seed, SeedStreams streams, int hosts, bool hasStore)
     {
-        // These remainders are chosen so that no seed that is pinned in a regression test gets one of the special
-        // schedules.
+        // The remainders 7 and 9 were chosen so that no seed that a regression test relies on gets one of the
+        // RareSchedules.
         var all = seed % 13 is 7 or 9 && hosts > 1 ? RareSchedules.Of(streams.Of("scripts"), hosts, hasStore)
             : IsShutdownSeed(seed) ? ShutdownSchedule.Of(streams.Of("departures"), hosts)
             : Of(streams.Of("faults"), hosts);

@@ -6,8 +6,8 @@ namespace Ha.Simulation.Faults;
 /// The timing and the affected nodes are random.</summary>
 internal static class FaultScripts
 {
-    /// <summary>A minority of the nodes misses some changes. It comes back when one up-to-date node has lost its disk
-    /// and the other up-to-date nodes are down.</summary>
+    /// <summary>Returns a schedule in which a minority of the nodes is down and misses some changes. The minority comes
+    /// back when one up-to-date node has lost its disk and the other up-to-date nodes are down.</summary>
     public static ValueList<Fault> Relay(Random random, int hosts)
     {
         var faults = new List<Fault>();
@@ -41,8 +41,9 @@ internal static class FaultScripts
             faults.Add(new Fault(at, kind, node, amount, random.Next(1_000_000)));
     }
 
-    /// <summary>The engine blocks a node's messages during a burst of changes, while another node has missed some
-    /// messages. The others continue, and then the delayed messages all arrive.</summary>
+    /// <summary>Returns a schedule in which the engine blocks one node's messages during a burst of changes, while a
+    /// second node misses some messages. The rest of the cluster continues, and the blocked messages all arrive
+    /// later.</summary>
     public static ValueList<Fault> Stall(Random random, int hosts)
     {
         var faults = new List<Fault>();

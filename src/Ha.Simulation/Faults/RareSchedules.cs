@@ -77,8 +77,8 @@ internal sealed class RareSchedules
         Wait(500, 5000);
     }
 
-    // Two nodes are partitioned and no fence device works. Then an engine crashes and loses its record of which nodes
-    // it has seen.
+    // Two nodes are partitioned and no fence device works. Then an engine crashes, so it no longer remembers having
+    // seen its peer (corosync's wait_for_all).
     private void PartitionWithoutFencing()
     {
         Add(FaultKind.FencingTrouble, 1, 100 + _random.Next(3000));

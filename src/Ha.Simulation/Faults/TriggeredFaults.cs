@@ -17,7 +17,7 @@ internal sealed class TriggeredFaults(SimulatedCluster cluster, Action<Fault> st
         FaultKind.Clog,
     ];
 
-    // Each of these ends the epoch, on one node or on all.
+    // The faults that can be injected while a start or promote is queued. Each ends the epoch, on one node or on all.
     private static readonly FaultKind[] s_turns = [FaultKind.ProgramKill, FaultKind.ProgramKill, FaultKind.EngineCrash];
 
     private readonly Queue<Fault> _joins = new();
@@ -28,7 +28,7 @@ internal sealed class TriggeredFaults(SimulatedCluster cluster, Action<Fault> st
     private int _members;
     private int _generation;
 
-    /// <summary>Arms a fault.</summary>
+    /// <summary>Queues a fault until the event that its kind waits for occurs.</summary>
     public void Arm(Fault ambush) => (ambush.Kind switch
     {
         FaultKind.AmbushResult => _results,

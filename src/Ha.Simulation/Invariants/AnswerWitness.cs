@@ -10,7 +10,8 @@ internal sealed class AnswerWitness(SimulatedCluster cluster) : Witness(cluster)
     private readonly Dictionary<string, PendingRequest> _questions = new(StringComparer.Ordinal);
     private readonly HashSet<string> _effective = new(StringComparer.Ordinal);
 
-    // The highest acknowledged log index at the time of each reply. Both values only increase along the list.
+    // One entry per successful reply: its time, and the highest log index acknowledged up to then. Both values only
+    // increase along the list.
     private readonly List<(TimeSpan At, long Index)> _answers = [];
 
     public override void ChangeSubmitted(SimulatedHost host, string requestId, CibChange change, TimeSpan deadline) =>

@@ -9,8 +9,8 @@ namespace Ha.Simulation.Invariants;
 /// node, and each result is recorded faithfully and counted once (invariants S4, S9 and S14 to S17).</summary>
 internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(cluster)
 {
-    /// <summary>A plan that was computed before a resource became unmanaged may still be executed for this
-    /// long.</summary>
+    /// <summary>How long after a resource becomes unmanaged its operations are still tolerated. They may come from a
+    /// scheduler plan that was computed earlier.</summary>
     private static readonly TimeSpan s_planGrace = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<string, List<Intent>> _intents = new(StringComparer.Ordinal);
@@ -92,8 +92,8 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
         }
     }
 
-    // By the end of a run, the cluster has been healthy for longer than the failure timeout, so all fail counts must
-    // have expired.
+    // Checks that no fail counts remain. By the end of a run, the cluster has been healthy for longer than the failure
+    // timeout, so all must have expired.
     public override void AtEnd()
     {
         var (host, blocked) = (Cluster.Hosts.First(), new List<string>());
@@ -115,7 +115,7 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
         }
     }
 
-    // A logged result must match what the agent really returned, including its duration in milliseconds.
+    // A result in the replicated log must match what the agent really returned, including its duration in milliseconds.
     private void CheckAnswer(CibChange.RecordResult result)
     {
         var entry = result.Entry;

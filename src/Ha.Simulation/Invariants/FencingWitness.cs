@@ -20,8 +20,8 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
     private readonly Dictionary<(string By, string Target), string?> _asked = [];
     private readonly HashSet<(string By, int Program, string Request)> _done = [];
 
-    // Whether each request began while devices ignore cancellation, and so complete a request even after the requesting
-    // node has died.
+    // For each fencing request, true if it began while FencingFaults.IgnoresCancellation was set. The device then cuts
+    // the power even if the requesting node has died.
     private readonly Dictionary<(string By, string Target), bool> _ignoresCancellation = [];
     private TimeSpan? _splitAt;
 
@@ -140,9 +140,9 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
             && _due.TryGetValue((host.Name, record.Target), out var knownAt)
             && (knownAt > host.ChangedAt ? knownAt : host.ChangedAt) + s_longestReport > Now)
         {
-            // The target's daemon has restarted and joined, and its status report will cancel the request, so check
-            // again later. This can happen long after the executing node came back, if no epoch could form without the
-            // target.
+            // The target's daemon has restarted and rejoined, and its status report will cancel the fencing request, so
+            // check again later. If no epoch could form without the target, this can happen long after the node that
+            // executes the fencing came back.
             Cluster.Scheduler.After(s_longestReport, () => CheckDispatch(host, program, record));
             return;
         }
@@ -162,8 +162,8 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
             Violate("S6", $"fencing of {record.Target} was asked for without a reason");
         }
 
-        // The coordinator may have decided on the state just before its request's log entry, so the target must be
-        // clean in both states.
+        // The coordinator may have based its request on the CIB before this update. The request is therefore wrong only
+        // if the target was healthy both before and after the update.
         var states = new[] { before?.Cib, view.Cib }.OfType<Cib>()
             .Select(cib => cib.Status.Find(record.Target)).ToList();
         var isClean = states.Count == 2 && states.All(state =>

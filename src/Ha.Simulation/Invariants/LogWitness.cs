@@ -8,8 +8,8 @@ namespace Ha.Simulation.Invariants;
 /// nothing durable is lost or goes backward (invariants S3, S7, S10, S18, S19, S20 and S23).</summary>
 internal sealed class LogWitness(SimulatedCluster cluster) : Witness(cluster)
 {
-    /// <summary>On one coordinator update in this many, the plan is computed twice to check that the scheduler is
-    /// deterministic.</summary>
+    /// <summary>On every Nth state update of the coordinator, the plan is computed twice to check that the scheduler is
+    /// deterministic; this is N.</summary>
     private const int PlansBetweenChecks = 64;
 
     private readonly SortedDictionary<long, Committed> _log = [];
@@ -131,8 +131,8 @@ internal sealed class LogWitness(SimulatedCluster cluster) : Witness(cluster)
                 .ToHashSet(StringComparer.Ordinal);
             foreach (var (request, _, index) in _acknowledged)
             {
-                // An entry that was corrupted in memory before a majority stored it may have become part of a later
-                // epoch's base log. Its original content is then lost, which is tolerated.
+                // FaultKind.Alter can corrupt an entry in memory before a majority has stored it. If a later epoch
+                // adopts the corrupted copy, the original change is lost. That loss is tolerated.
                 if (request.StartsWith("add-", StringComparison.Ordinal) && !known.Contains(request)
                     && !known.Contains("altered"))
                 {

@@ -14,8 +14,8 @@ internal sealed class PlacementWitness(SimulatedCluster cluster) : Witness(clust
     private readonly Dictionary<string, int> _cutBoots = new(StringComparer.Ordinal);
     private readonly HashSet<long> _wasSeen = [];
 
-    // The instance limit at the time each start was committed as an intent. The configured limit may have been lowered
-    // since.
+    // For each host and resource, the allowed number of instances (clone-max) when the start's intent was committed.
+    // The configured limit may have been lowered since.
     private readonly Dictionary<(string Host, string Resource), int> _limits = [];
 
     public override void ResourceStarted(SimulatedHost host, string resource)

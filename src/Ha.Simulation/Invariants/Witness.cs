@@ -24,7 +24,8 @@ public abstract class Witness(SimulatedCluster cluster)
     {
     }
 
-    /// <summary>Called when a replica reports a change of its committed state or its epoch.</summary>
+    /// <summary>Called when a host's replica publishes newly committed changes or a new epoch state. This is not the
+    /// engine's membership view.</summary>
     public virtual void ViewChanged(SimulatedHost host, ReplicaView? before, ReplicaEvent.StateChanged moved)
     {
     }
@@ -70,8 +71,9 @@ public abstract class Witness(SimulatedCluster cluster)
     {
     }
 
-    /// <summary>Called when a fence agent finishes. <paramref name="program"/> is the incarnation of the daemon that
-    /// started the agent, which may no longer be running.</summary>
+    /// <summary>Called when a fence agent finishes. <paramref name="program"/> is the
+    /// <see cref="SimulatedHost.Incarnation"/> of the daemon that started the agent; that daemon may have exited
+    /// since.</summary>
     public virtual void FencingEnds(SimulatedHost by, int program, FenceRequest request, FenceResult result)
     {
     }

@@ -14,7 +14,8 @@ public sealed record Advice(string Code, string Subject, string Text, string Rem
 /// results.</summary>
 public static class RehearsalAdvice
 {
-    // A stop timeout above this dominates an outage, because failure detection and fencing take less time.
+    // A stop timeout above this value is reported as a weak point. A hanging stop would then cause more downtime than
+    // failure detection and fencing do.
     private static readonly TimeSpan s_longStop = TimeSpan.FromSeconds(60);
 
     // With a monitor interval above this, users are likely to notice a failure before the cluster does.

@@ -33,7 +33,8 @@ public sealed record RehearsalOutcome(
 
 /// <summary>A period in which a node or resource stayed in one state, for timeline charts.</summary>
 /// <param name="Lane">The name of the node or resource.</param>
-/// <param name="What">For a resource, the nodes that ran it; for a node, "on". Empty if it was down.</param>
+/// <param name="What">The state. For a resource, this is the space-separated names of the nodes that ran it. For a
+/// node, it is "on". It is empty if the resource or node was down.</param>
 /// <param name="From">The start of the period.</param>
 /// <param name="Until">The end of the period.</param>
 public sealed record RehearsalSpan(string Lane, string What, TimeSpan From, TimeSpan Until);

@@ -2,8 +2,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Rehearsal;
 
-/// <summary>Records, at every change of the ground truth, which hosts have power and where each resource
-/// runs.</summary>
+/// <summary>Records over time which simulated hosts have power and where each resource really runs, in order to measure
+/// downtime.</summary>
 internal sealed class RehearsalRecorder
 {
     private readonly SimulatedCluster _cluster;

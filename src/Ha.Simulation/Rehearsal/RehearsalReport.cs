@@ -48,8 +48,8 @@ public sealed record RehearsalReport(
     public ValueList<RehearsalOutcome> Problems =>
         Outcomes.Where(outcome => outcome.Problem.Length > 0).ToValueList();
 
-    /// <summary>The run that is most useful to chart: one that did not recover, preferably from a single fault, or else
-    /// the one with the longest outage. Null if there are no runs.</summary>
+    /// <summary>The run that is most useful to show in a chart; null if there are no runs. A run that did not recover
+    /// is preferred, especially one with a single fault. Otherwise it is the run with the longest outage.</summary>
     public RehearsalOutcome? WorstRun => Outcomes
         .OrderBy(outcome => outcome.IsRecovered)
         .ThenBy(outcome => outcome.Schedule.Fault is RehearsalFault.LoseTwo)

@@ -204,8 +204,8 @@ public sealed class RehearsalRun
         }
     }
 
-    // Makes the resource fail. To simulate a hanging stop, the resource must still be running, so in that case its
-    // monitor fails instead of the resource crashing.
+    // Makes the resource fail, normally by crashing it. If the scenario is a hanging stop, the resource must keep
+    // running, so its monitor fails instead.
     private void FailResource()
     {
         foreach (var host in _cluster.World.Hosts)

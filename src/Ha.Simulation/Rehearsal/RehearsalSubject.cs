@@ -11,7 +11,7 @@ public sealed record RehearsalSubject
     /// <summary>The maximum number of nodes that can be simulated.</summary>
     public const int MaxHosts = 32;
 
-    // Source: corosync.conf(5), the defaults of corosync 3.
+    // The defaults of corosync 3 for token and token_coefficient. Source: corosync.conf(5).
     private static readonly TimeSpan s_token = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan s_tokenCoefficient = TimeSpan.FromMilliseconds(650);
 
@@ -65,8 +65,8 @@ public sealed record RehearsalSubject
     /// <summary>The worst-case fencing time of any node, when all its devices but the last one fail.</summary>
     public TimeSpan LongestFencing => Hosts.Count == 0 ? TimeSpan.Zero : Hosts.Max(FencingTime);
 
-    /// <summary>How long a run waits after its last fault before it counts as not recovered; at most 15
-    /// minutes.</summary>
+    /// <summary>How long a run waits for recovery after its last fault. Resources that are still down then count as not
+    /// recovered. It is at most 15 minutes.</summary>
     public TimeSpan RecoveryTimeout
     {
         get

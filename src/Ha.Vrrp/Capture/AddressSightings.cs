@@ -16,7 +16,8 @@ public sealed class AddressSightings(VrrpAddress? address)
     private const int AdvertisementBytes = 24;
     private const byte TargetMacOption = 2;
 
-    // An address in use is typically resolved about every 30 seconds.
+    // How long a MAC address still counts as holding an IP address after it was last seen. An address in use typically
+    // appears in ARP about every 30 seconds.
     private static readonly TimeSpan s_claimTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_answerTime = TimeSpan.FromSeconds(1);
 

@@ -1,6 +1,6 @@
 namespace Ha.Vrrp.Capture;
 
-/// <summary>The observed holder of an IP address or of a virtual router's active role.</summary>
+/// <summary>Records which host was last seen holding an IP address or a virtual router's active role.</summary>
 /// <param name="Owner">The host that claimed it last.</param>
 /// <param name="At">The time of that claim.</param>
 /// <param name="Former">The previous holder; empty for none.</param>
@@ -8,23 +8,25 @@ namespace Ha.Vrrp.Capture;
 /// <param name="Returns">How many times in quick succession the claim has flipped back to the previous holder.</param>
 public sealed record Claim(string Owner, TimeSpan At, string Former, TimeSpan FormerAt, int Returns)
 {
-    /// <summary>True if two hosts hold the claim at the same time.</summary>
+    /// <summary>True if two hosts appear to hold the address or role at the same time.</summary>
     public bool IsConflict => Returns >= ClaimMachine.ConflictThreshold;
 }
 
-/// <summary>How an observation changed a claim.</summary>
+/// <summary>How a captured packet changed the known holder of an IP address or active role (see
+/// <see cref="Claim"/>).</summary>
 public enum ClaimChange
 {
-    /// <summary>Nothing new.</summary>
+    /// <summary>There is no change to report.</summary>
     None,
 
     /// <summary>The first holder was seen.</summary>
     First,
 
-    /// <summary>A different host holds the claim.</summary>
+    /// <summary>A different host holds the address or role.</summary>
     Moved,
 
-    /// <summary>The claim keeps alternating between two hosts, so both hold it. Reported once per conflict.</summary>
+    /// <summary>Two hosts keep claiming the address or role in turn, so both hold it. Reported once per
+    /// conflict.</summary>
     Fight,
 
     /// <summary>The conflict has ended: only one of the two hosts has been seen for a while.</summary>
@@ -34,8 +36,8 @@ public enum ClaimChange
 /// <summary>Distinguishes a normal move of an address or role from a conflict in which two hosts hold it.</summary>
 public static class ClaimMachine
 {
-    /// <summary>The number of flips that indicates a conflict. A single flip may be just a late packet from the
-    /// previous holder.</summary>
+    /// <summary>How often the address or role must flip back to its previous holder to count as a conflict. A single
+    /// flip may be just a late packet from that holder.</summary>
     public const int ConflictThreshold = 2;
 
     /// <summary>Updates a claim with one observation.</summary>

@@ -38,11 +38,12 @@ public interface IRouterProcess : IDisposable
     /// <summary>Queries the process's status. Returns null if it does not respond.</summary>
     Task<RouterStatus?> GetStatus(CancellationToken cancel);
 
-    /// <summary>Sends an order to the process.</summary>
+    /// <summary>Sends a command to the VRRP process.</summary>
     /// <returns>An error message, or empty on success.</returns>
     Task<string> Send(RouterOrder order, CancellationToken cancel);
 
-    /// <summary>Completes when the role changes or the process connects or disconnects.</summary>
+    /// <summary>Returns a task that completes when the role changes or the VRRP process connects or
+    /// disconnects.</summary>
     Task NextChange(CancellationToken cancel);
 }
 
@@ -58,37 +59,40 @@ public sealed record RouterStatus(
     VirtualRouterRole Role, bool HoldsAddresses, ulong Epoch, TimeSpan GrantLeft, long Activations, string ActivePeer,
     string Source);
 
-/// <summary>The orders that the daemon can send to a VRRP process. Each member lists the properties of
+/// <summary>The commands that the daemon can send to a VRRP process. Each member names the properties of
 /// <see cref="RouterOrder"/> that it uses.</summary>
 public enum RouterOrderKind
 {
-    /// <summary>Give the addresses up, for a planned move.</summary>
+    /// <summary>Give up the addresses, for a planned move.</summary>
     Yield,
 
     /// <summary>Become active, for a planned move.</summary>
     Take,
 
-    /// <summary>Issue or renew the grant with number Epoch for the duration Length.</summary>
+    /// <summary>Issue or renew a grant. <see cref="RouterOrder.Epoch"/> is the grant's number, and
+    /// <see cref="RouterOrder.Length"/> is how long it stays valid.</summary>
     Grant,
 
     /// <summary>Revoke the grant.</summary>
     CallBack,
 
-    /// <summary>IsOn is true if the bound resource is active on this node.</summary>
+    /// <summary>Report whether the resource that the router is bound to is active on this node, in
+    /// <see cref="RouterOrder.IsOn"/>.</summary>
     Bound,
 
-    /// <summary>IsOn is true if this partition has quorum.</summary>
+    /// <summary>Report whether this partition has quorum, in <see cref="RouterOrder.IsOn"/>.</summary>
     Quorum,
 
-    /// <summary>Number is this node's position among the takeover candidates.</summary>
+    /// <summary>Set this node's rank, in <see cref="RouterOrder.Number"/>. The rank is its position in the order in
+    /// which nodes take over, starting at 1.</summary>
     Rank,
 
-    /// <summary>Number is the count of required tracked resources that are not running; Weight is added to the
-    /// priority.</summary>
+    /// <summary>Report the state of the tracked resources. <see cref="RouterOrder.Number"/> is the count of required
+    /// resources that are not running. <see cref="RouterOrder.Weight"/> is added to the VRRP priority.</summary>
     Track,
 }
 
-/// <summary>An order to a VRRP process. <see cref="RouterOrderKind"/> documents which properties each kind
-/// uses.</summary>
+/// <summary>A command from the daemon to a VRRP process. <see cref="RouterOrderKind"/> documents which properties each
+/// kind uses.</summary>
 public readonly record struct RouterOrder(
     RouterOrderKind Kind, bool IsOn = true, ulong Epoch = 0, TimeSpan Length = default, int Number = 0, int Weight = 0);

@@ -14,16 +14,16 @@ public readonly record struct RouterHold(TimeSpan? OrderedAwayAt, int Times, Tim
     private static readonly TimeSpan s_first = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_longest = TimeSpan.FromMinutes(10);
 
-    /// <summary>Records a demote by the scheduler. The backoff resets if the last pin expired more than 10 minutes
-    /// ago.</summary>
+    /// <summary>Records that the scheduler demoted this node. The backoff resets if the role was last pinned to this
+    /// node more than 10 minutes ago.</summary>
     public RouterHold Ordered(TimeSpan now) => this with
     {
         OrderedAwayAt = now,
         Times = now - Until > s_longest ? 0 : Times,
     };
 
-    /// <summary>Records that the router became active. Pins the role if that happened through a timeout within a minute
-    /// of a demote.</summary>
+    /// <summary>Records that the router became active. If no other router took over after a demote, so that this one
+    /// timed out and became active again within a minute, the role is pinned to this node.</summary>
     public RouterHold Taken(TimeSpan now, RoleCause cause) =>
         cause == RoleCause.Silence && OrderedAwayAt is { } at && now - at < s_undone
             ? new RouterHold(null, Math.Min(Times + 1, MaxTimes), now + Length(Times))

@@ -82,8 +82,9 @@ internal sealed class RouterInstance : IDisposable
             : (Ok, "");
     }
 
-    /// <summary>Makes the router active. For class "fenced", the committed promote intent is the grant, and
-    /// <paramref name="epoch"/> is the intent's position in the log.</summary>
+    /// <summary>Makes the router active. For class "fenced", the committed intent to promote acts as the grant.
+    /// <paramref name="epoch"/> is the grant's number, which is the intent's position among all committed
+    /// changes.</summary>
     public async Task<(int Code, string Reason)> Promote(ulong epoch, TimeSpan limit, CancellationToken cancel)
     {
         using var turn = await AcquireLock(cancel);

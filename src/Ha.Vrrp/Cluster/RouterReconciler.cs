@@ -7,20 +7,23 @@ using Ha.Vrrp.Protocol;
 namespace Ha.Vrrp.Cluster;
 
 /// <summary>Keeps a VRRP process and the cluster in sync between scheduler actions. It sends grants, priority and
-/// quorum to the process, and reports the election's result to the cluster. Only changes are sent.</summary>
+/// quorum state to the process, and reports the result of the VRRP election to the cluster. Values that have not
+/// changed are not sent again.</summary>
 internal sealed class RouterReconciler(
     IRouterFacts facts, IRouterProcess process, TimeProvider time, Action<string> log)
 {
-    /// <summary>The reconcile interval when no event occurs. Grants are renewed in these passes.</summary>
+    /// <summary>The interval between reconcile passes when no event triggers one. These passes also renew the
+    /// grant.</summary>
     public static readonly TimeSpan ReconcileInterval = TimeSpan.FromMilliseconds(500);
 
-    // While a new epoch forms, the node still counts as having quorum for this long after the last one ended.
+    // How long after an epoch ends the node still counts as having quorum, so that the next epoch has time to form.
     private static readonly TimeSpan s_forming = TimeSpan.FromSeconds(5);
 
     // How often the process is polled to find out whether an external router is active.
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromSeconds(1);
 
-    // Delays updating the role attribute, which is only for display, until a move has finished.
+    // How long the role must be unchanged before it is published as a node attribute. The attribute is only for
+    // display, so its update can wait until a move has finished.
     private static readonly TimeSpan s_quiet = TimeSpan.FromMilliseconds(400);
     private static readonly TimeSpan s_never = TimeSpan.FromDays(-1);
 
@@ -59,7 +62,7 @@ internal sealed class RouterReconciler(
         _seen = look.Role;
     }
 
-    /// <summary>Records a new grant and returns the order that delivers it to the process.</summary>
+    /// <summary>Records a new grant and returns the command that delivers it to the VRRP process.</summary>
     public RouterOrder BeginGrant(ClusterRouter router, ulong epoch)
     {
         (_epoch, _renewedAt) = (epoch, Now);
@@ -238,8 +241,9 @@ internal sealed class RouterReconciler(
             $"virtual-router-{_id}", role is null ? null : $"{Ha.Vrrp.Notify.RoleChange.RoleName(role.Value)} {source}", cancel);
     }
 
-    // Skips the write if the attribute already has this value. Checking the CIB restores attributes that the cluster
-    // has deleted, as it does when a node leaves.
+    // Skips the write if the attribute already has this value. The value is compared with the CIB as well as the local
+    // cache, because the cluster deletes attributes, for example when a node leaves, and they must then be written
+    // again.
     private async Task SetAttribute(string name, string? value, CancellationToken cancel)
     {
         if (facts.Attribute(facts.Self, name) == value

@@ -16,14 +16,14 @@ public sealed record RouterInputs
     /// <summary>The VRRP process's role; null if it does not respond.</summary>
     public VirtualRouterRole? Role { get; init; }
 
-    /// <summary>This node's position in the scheduler's order of candidates, starting at 1; 0 if it is not a
-    /// candidate.</summary>
+    /// <summary>This node's position, starting at 1, in the scheduler's list of nodes that could be promoted; 0 if the
+    /// node is not in the list.</summary>
     public int Rank { get; init; }
 
-    /// <summary>The number of candidate nodes.</summary>
+    /// <summary>The number of nodes in the scheduler's list of nodes that could be promoted.</summary>
     public int Candidates { get; init; }
 
-    /// <summary>True if the bound resource is active on this node.</summary>
+    /// <summary>True if the resource that the router is bound to is active on this node.</summary>
     public bool IsBoundHere { get; init; }
 
     /// <summary>For each tracked resource, whether it is active on this node.</summary>
@@ -32,7 +32,8 @@ public sealed record RouterInputs
     /// <summary>True if a router outside the cluster is active.</summary>
     public bool IsForeignActive { get; init; }
 
-    /// <summary>True once there has been enough time to receive advertisements from any external router.</summary>
+    /// <summary>True once the router has listened long enough to detect an active router outside the cluster. Always
+    /// true if no such routers are configured.</summary>
     public bool HasListened { get; init; } = true;
 
     /// <summary>True if this node holds the grant.</summary>
@@ -43,11 +44,13 @@ public sealed record RouterInputs
     public bool IsHeldHere { get; init; }
 }
 
-/// <summary>The target settings of a VRRP process, and this node's promotion score for the scheduler.</summary>
+/// <summary>The settings that a VRRP process should have, and this node's promotion score for the scheduler.</summary>
 /// <param name="Faults">The number of required tracked resources that are not running on this node.</param>
-/// <param name="Weight">The amount added to the base priority of 100.</param>
-/// <param name="Rank">This node's position among the candidates.</param>
-/// <param name="IsBound">True if the bound resource, if any, allows the router to be active.</param>
+/// <param name="Weight">The amount added to the base VRRP priority of 100.</param>
+/// <param name="Rank">This node's position in the order in which nodes take over, starting at 1; 0 if it has
+/// none.</param>
+/// <param name="IsBound">True if the router is not bound to a resource, or if that resource allows it to be active
+/// here.</param>
 /// <param name="HasQuorum">True if the node has quorum.</param>
 /// <param name="RenewsGrant">True if the grant should be renewed.</param>
 /// <param name="Score">The promotion score; null if this node must not be promoted.</param>
@@ -57,15 +60,15 @@ public sealed record RouterTarget(
     /// <summary>The priority with which the VRRP process is started.</summary>
     public const int BasePriority = 100;
 
-    /// <summary>The priority difference between consecutive candidates. It separates their skew times and leaves room
-    /// for external routers in between.</summary>
+    /// <summary>The difference in VRRP priority between consecutive nodes in the takeover order. It gives the nodes
+    /// clearly different skew times and leaves room for external routers in between.</summary>
     public const int PriorityStep = 10;
 
     /// <summary>The promotion score of an eligible node.</summary>
     public const int FitScore = 100;
 
-    /// <summary>The score bonus of a node to which the role is pinned. It outweighs ordinary preferences, but not an
-    /// administrator's move.</summary>
+    /// <summary>The promotion score added while <see cref="RouterHold"/> pins the active role to this node. It
+    /// outweighs ordinary location preferences, but not an administrator's move.</summary>
     public const int HoldScore = 100_000;
 
     /// <summary>Returns the name of the node attribute that holds a resource's promotion score.</summary>

@@ -16,8 +16,8 @@ public sealed record ClusterRouter
     /// <summary>The ID of the resource that the router is bound to; empty for none.</summary>
     public string BoundTo { get; init; } = "";
 
-    /// <summary>The tracked resources, which must run on the same node or which change the node's rank as a
-    /// candidate.</summary>
+    /// <summary>The resources that the router tracks. Each must either run on the active node, or lowers the promotion
+    /// score of a node that does not run it.</summary>
     public ValueList<RouterTrack> Tracks { get; init; } = [];
 
     /// <summary>For class free: true if the router keeps running without quorum.</summary>
@@ -26,7 +26,8 @@ public sealed record ClusterRouter
     /// <summary>True if routers outside this cluster take part in the VRRP election.</summary>
     public bool HasForeignPeers { get; init; }
 
-    /// <summary>The VRRP priority of the best candidate node. Each following candidate gets 10 less.</summary>
+    /// <summary>The VRRP priority of the node that the scheduler prefers most. Each following node gets 10
+    /// less.</summary>
     public int Priority { get; init; } = 240;
 
     /// <summary>For class fenced: how long a grant (the permission to be active) stays valid unless it is
@@ -39,7 +40,7 @@ public sealed record ClusterRouter
 
 /// <summary>A cluster resource that a virtual router tracks.</summary>
 /// <param name="ResourceId">The ID of the resource.</param>
-/// <param name="Weight">The amount added to the rank of a node that does not run the resource; null if such a node is
-/// ineligible.</param>
+/// <param name="Weight">The negative amount added to the promotion score of a node that does not run the resource; null
+/// if such a node must not be promoted.</param>
 public sealed record RouterTrack(string ResourceId, int? Weight);
 

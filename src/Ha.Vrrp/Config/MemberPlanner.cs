@@ -6,15 +6,15 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Config;
 
-/// <summary>Builds one host's VRRP plan for a virtual router resource of the cluster. Priority and rank are set later,
-/// from the scheduler's order of candidates.</summary>
+/// <summary>Converts the parameters of a virtual router resource into the VRRP configuration of one host. The daemon
+/// sets the router's priority and takeover order later, from the scheduler's node preferences.</summary>
 public static class MemberPlanner
 {
-    /// <summary>Builds the plan.</summary>
+    /// <summary>Builds this host's VRRP configuration for the resource.</summary>
     /// <param name="cluster">The resource's parsed parameters.</param>
     /// <param name="node">This node's name.</param>
     /// <param name="addressesOf">Returns an interface's addresses, or null if it does not exist.</param>
-    /// <returns>The plan, or null and the error messages.</returns>
+    /// <returns>The configuration, or null and the error messages.</returns>
     public static (VrrpPlan? Plan, IReadOnlyList<string> Mistakes) Of(
         ClusterRouter cluster, string node, Func<string, IReadOnlyList<InterfaceAddress>?> addressesOf)
     {

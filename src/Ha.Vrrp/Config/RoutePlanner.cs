@@ -45,8 +45,8 @@ internal sealed class RoutePlanner
         }
     }
 
-    /// <summary>Returns the settings with the routes and rules of their address family. If the router has only one
-    /// family (<paramref name="isAlone"/>), it gets all of them.</summary>
+    /// <summary>Returns the settings with the routes and rules of the same address family added. If the router has
+    /// addresses of only one family (<paramref name="isAlone"/>), all routes and rules are added.</summary>
     public VirtualRouterSettings AddTo(VirtualRouterSettings settings, bool isAlone)
     {
         var routes = _routes.Where(item => isAlone || IsIpv6(item.Route) == settings.IsIpv6).ToList();

@@ -3,9 +3,10 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Config;
 
-/// <summary>The part of a vrrp configuration section that applies to one host.</summary>
+/// <summary>The VRRP configuration of one host: the part of a <c>vrrp</c> section that applies to the host, with
+/// addresses parsed and references resolved.</summary>
 /// <param name="Routers">The virtual routers of which the host is a member, with one entry per address family.</param>
-/// <param name="Checks">The checks that the routers can track.</param>
+/// <param name="Checks">The health checks that the routers can track.</param>
 /// <param name="Groups">The sync groups, in the order of <paramref name="Routers"/>. Every router is in exactly one
 /// group, possibly alone.</param>
 /// <param name="Alerts">The alert recipients.</param>
@@ -13,19 +14,20 @@ public sealed record VrrpPlan(
     IReadOnlyList<RouterPlan> Routers, IReadOnlyList<VrrpCheck> Checks, IReadOnlyList<RouterGroup> Groups,
     VrrpAlerts Alerts);
 
-/// <summary>One virtual router of one address family on this host.</summary>
+/// <summary>The configuration of one virtual router on this host, for one address family.</summary>
 /// <param name="Settings">The settings for the state machine and the network layer.</param>
-/// <param name="Source">The router as written in the configuration.</param>
-/// <param name="Checks">The tracked checks, as indexes into the plan's checks.</param>
-/// <param name="Rank">This host's position among the members by priority; 0 if the other routers are not all
-/// known.</param>
+/// <param name="Source">The router as written in the configuration file.</param>
+/// <param name="Checks">The tracked checks, as indexes into <see cref="VrrpPlan.Checks"/>.</param>
+/// <param name="Rank">This host's position, starting at 1, when the members are sorted by descending priority; 0 if the
+/// other routers are not all known.</param>
 /// <param name="Members">The addresses of the other members. If empty, every sender with the router's VRID counts as a
 /// member.</param>
 public sealed record RouterPlan(
     VirtualRouterSettings Settings, VrrpRouter Source, IReadOnlyList<int> Checks, int Rank,
     VrrpAddress[] Members);
 
-/// <summary>A range of routers in the plan that are always active together.</summary>
+/// <summary>A sync group: consecutive entries of <see cref="VrrpPlan.Routers"/> that are always active
+/// together.</summary>
 /// <param name="Id">The sync group's name; empty for a single router.</param>
 /// <param name="First">The index of the first router.</param>
 /// <param name="Count">The number of routers.</param>

@@ -8,17 +8,18 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Config;
 
-/// <summary>Builds one host's VRRP plan from a vrrp configuration section and validates it against the host.</summary>
+/// <summary>Builds one host's <see cref="VrrpPlan"/> from the <c>vrrp</c> section of a configuration file, and
+/// validates it against the host.</summary>
 public static class VrrpPlanner
 {
     private const int MaxDeviceName = 15;
 
-    /// <summary>Builds the plan.</summary>
+    /// <summary>Builds the host's VRRP configuration.</summary>
     /// <param name="section">The parsed configuration section.</param>
     /// <param name="node">This host's name in the member lists.</param>
-    /// <param name="addressesOf">Returns an interface's addresses, or null if it does not exist. Pass null to skip the
-    /// interface checks when planning for another host.</param>
-    /// <returns>The plan, or null and the error messages with their source locations.</returns>
+    /// <param name="addressesOf">Returns an interface's addresses, or null if it does not exist. Pass null for this
+    /// callback to skip the interface checks, when the configuration is for another host.</param>
+    /// <returns>The configuration, or null and the error messages with their source locations.</returns>
     public static (VrrpPlan? Plan, IReadOnlyList<string> Mistakes) Of(
         VrrpSection section, string node, Func<string, IReadOnlyList<InterfaceAddress>?>? addressesOf)
     {
@@ -61,7 +62,8 @@ public static class VrrpPlanner
         return (new VrrpPlan(ordered, checks, groups, section.Alerts), mistakes);
     }
 
-    /// <summary>Returns true if this host's interfaces currently meet the plan's requirements.</summary>
+    /// <summary>Returns true if this host currently has the interfaces, addresses and routing tables that the VRRP
+    /// configuration requires.</summary>
     public static bool Fits(VrrpPlan plan, Func<string, IReadOnlyList<InterfaceAddress>?> addressesOf)
     {
         var mistakes = new List<string>();
@@ -132,8 +134,9 @@ public static class VrrpPlanner
         }
     }
 
-    // Ranks replace the skew time: after a resignation, rank 1 takes over immediately and each further rank slightly
-    // later. Equal priorities are ordered by name. Ranks are not used with external routers, which do not support them.
+    // Returns the member's rank: its position by descending priority, with ties ordered by name. Ranks replace VRRP's
+    // skew time: after the active router resigns, rank 1 takes over immediately and each further rank slightly later.
+    // Returns 0 for a sole member or if there are external routers, which do not support ranks.
     private static int RankOf(VrrpRouter router, VrrpMember self) =>
         router.Members.Count < 2 || !router.Peers.IsEmpty
             ? 0

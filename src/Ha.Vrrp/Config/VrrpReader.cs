@@ -20,8 +20,8 @@ public static class VrrpReader
     private static readonly string[] s_roles = ["active", "backup", "fault", "stopped"];
     private static readonly TimeSpan s_maxIntervalOfVersion2 = TimeSpan.FromSeconds(255);
 
-    /// <summary>The <c>vrrp</c> section in a cluster's configuration file, where it is validated but has no
-    /// effect.</summary>
+    /// <summary>The <c>vrrp</c> section as it is handled in a cluster's configuration file: it is validated, but has no
+    /// effect apart from a warning.</summary>
     public static AgentSection InClusterFile => new("vrrp", VrrpSchema.All)
     {
         Validate = static vrrp =>

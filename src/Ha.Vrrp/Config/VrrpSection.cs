@@ -135,7 +135,8 @@ public sealed record VrrpRouter
     /// <summary>The key for the authentication trailer that signs advertisements; empty for none.</summary>
     public string Key { get; init; } = "";
 
-    /// <summary>How signatures are enforced: off, receive, permissive or enforce.</summary>
+    /// <summary>Whether advertisements are signed and must carry a signature: receive, permissive or enforce. Ignored
+    /// if <see cref="Key"/> is empty.</summary>
     public string KeyMode { get; init; } = "enforce";
 
     /// <summary>The nodes that run this router, with their per-node settings.</summary>

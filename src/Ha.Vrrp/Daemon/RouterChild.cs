@@ -10,8 +10,8 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Daemon;
 
-/// <summary>Manages the real-time process of one resource (<c>ha vrrp member</c>). The daemon starts it in its own
-/// session, watches it over a Unix socket, and reconnects to it after a daemon restart.</summary>
+/// <summary>Manages the VRRP process (<c>ha vrrp member</c>) of one virtual router resource. The daemon starts the
+/// process in a separate session, watches it over a Unix socket, and reconnects to it after a daemon restart.</summary>
 internal sealed class RouterChild : IRouterProcess
 {
     private static readonly TimeSpan s_connectInterval = TimeSpan.FromMilliseconds(100);
@@ -210,7 +210,7 @@ internal sealed class RouterChild : IRouterProcess
         _client.Dispose();
     }
 
-    /// <summary>Builds the plan that the process would run with these parameters, or returns an error
+    /// <summary>Returns the VRRP configuration that the process would use with these parameters, or an error
     /// message.</summary>
     internal static (VrrpPlan? Plan, string Mistake) PlanOf(string resource, string node, ValueMap<string> parameters)
     {
@@ -289,7 +289,7 @@ internal sealed class RouterChild : IRouterProcess
             }
             catch (OperationCanceledException)
             {
-                // Disposed; the loop ends.
+                // This object was disposed, so the loop ends.
             }
         }
     }

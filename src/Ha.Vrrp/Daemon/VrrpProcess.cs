@@ -35,7 +35,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
 
     /// <summary>Opens the sockets that the routers need.</summary>
     /// <param name="host">This host's name.</param>
-    /// <param name="plan">The routers to run.</param>
+    /// <param name="plan">The VRRP configuration to run.</param>
     /// <param name="socket">The path of the control socket.</param>
     /// <param name="log">The log.</param>
     /// <param name="board">The memory shared with the guard process; null if there is no guard.</param>
@@ -124,7 +124,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
         await _ended.Task;
     }
 
-    /// <summary>Requests a clean shutdown, in which active routers give up the master role.</summary>
+    /// <summary>Requests a clean shutdown, in which active routers resign so that a backup takes over.</summary>
     public void Leave() => _ended.TrySetResult();
 
     /// <inheritdoc/>
@@ -278,7 +278,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
         _ => LogLevel.WarningLevel,
     };
 
-    /// <summary>Returns the log text for a router's note.</summary>
+    /// <summary>Returns the log text for a diagnostic from a router's state machine.</summary>
     internal static string Describe(VirtualRouterNote note) => note switch
     {
         VirtualRouterNote.LowerActive => "a lower router thinks that it is active, too",

@@ -49,8 +49,8 @@ internal sealed record VrrpRouterReply
 
     public required int ConfiguredPriority { get; init; }
 
-    /// <summary>The effective advertisement interval in milliseconds: the configured one or the host's floor, whichever
-    /// is longer.</summary>
+    /// <summary>The effective advertisement interval in milliseconds: the configured one, or the shortest that this
+    /// host can sustain if that is longer.</summary>
     public required double IntervalMs { get; init; }
 
     public required IReadOnlyList<string> Addresses { get; init; }
@@ -125,20 +125,22 @@ internal sealed record VrrpRequest
     /// <summary>The ID of the router; empty for all routers.</summary>
     public string Router { get; init; } = "";
 
-    /// <summary>The number of a grant.</summary>
+    /// <summary>For "grant" and "released": the grant's number. It is not a cluster epoch.</summary>
     public ulong Epoch { get; init; }
 
-    /// <summary>The number of the grant that must be released first.</summary>
+    /// <summary>For "grant": the number of an earlier grant that its holder must release before this one takes effect;
+    /// 0 for none.</summary>
     public ulong Awaits { get; init; }
 
     /// <summary>The grant's duration in milliseconds, counted from receipt.</summary>
     public long LengthMs { get; init; }
 
-    /// <summary>The flag of commands such as "bound" and "quorum".</summary>
+    /// <summary>For "bound": true if the router's resource is active on this node. For "quorum": true if the partition
+    /// has quorum.</summary>
     public bool On { get; init; }
 
-    /// <summary>For "rank", the rank. For "track", the number of required tracked resources that are not
-    /// running.</summary>
+    /// <summary>For "rank": this node's position in the order in which nodes take over, starting at 1. For "track": the
+    /// number of required tracked resources that are not running.</summary>
     public int Number { get; init; }
 
     /// <summary>For "track", the amount added to the priority.</summary>

@@ -6,9 +6,9 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Guard;
 
-/// <summary>Briefly keeps the virtual IPs of a dead VRRP process alive and resigns on its behalf. Removes the addresses
-/// when another router advertises or the hold time ends. A restarted process takes them over if it arrives
-/// first.</summary>
+/// <summary>Briefly keeps the virtual IPs of a dead VRRP process installed, and resigns on its behalf by sending a
+/// priority 0 advertisement. The addresses are removed when another router advertises or a time limit passes. If the
+/// process restarts before then, it takes the addresses back.</summary>
 internal sealed class AddressGuard : IDisposable
 {
     private const long RenewIntervalNs = 400 * LinkClock.Millisecond;
@@ -23,8 +23,8 @@ internal sealed class AddressGuard : IDisposable
     private readonly List<Held> _held = [];
     private long _renewAt;
 
-    /// <summary>Creates an idle guard.</summary>
-    /// <param name="plan">The VRRP process's plan.</param>
+    /// <summary>Creates a guard that holds no addresses yet.</summary>
+    /// <param name="plan">The VRRP configuration of the supervised process.</param>
     /// <param name="board">The memory that is shared with that process.</param>
     /// <param name="log">Writes a log message.</param>
     public AddressGuard(VrrpPlan plan, GuardSharedMemory board, Action<string> log) =>
@@ -36,7 +36,7 @@ internal sealed class AddressGuard : IDisposable
     /// <summary>The sockets to poll for advertisements while addresses are held.</summary>
     public IEnumerable<int> Descriptors => _held.Select(held => held.Router.Port.Socket.Descriptor);
 
-    /// <summary>When <see cref="Poll"/> must be called next.</summary>
+    /// <summary>The time, on <see cref="LinkClock"/>, at which <see cref="Poll"/> must be called next.</summary>
     public long NextDeadline => _held.Aggregate(
         IsIdle ? VirtualRouterTimes.Never : _renewAt,
         (next, held) => Math.Min(
@@ -78,7 +78,8 @@ internal sealed class AddressGuard : IDisposable
         Poll(LinkClock.Now);
     }
 
-    /// <summary>Resigns immediately for all held routers, because no new process will start.</summary>
+    /// <summary>Immediately sends the priority 0 advertisement for every router whose addresses the guard holds. Called
+    /// when no new VRRP process will start.</summary>
     public void GiveUp()
     {
         foreach (var held in _held)

@@ -2,10 +2,12 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Guard;
 
-/// <summary>The guard's schedule for the addresses of a dead process, in monotonic nanoseconds.</summary>
-/// <param name="ResignAt">When to send the priority 0 advertisement; Never to send none.</param>
-/// <param name="DropAt">When to remove the addresses at the latest. An advertisement from another router removes them
-/// immediately.</param>
+/// <summary>The times, in monotonic nanoseconds, at which the guard acts on the addresses of a dead VRRP
+/// process.</summary>
+/// <param name="ResignAt">When to send the priority 0 advertisement; <see cref="VirtualRouterTimes.Never"/> to send
+/// none.</param>
+/// <param name="DropAt">When to remove the addresses at the latest. They are removed earlier if another router
+/// advertises.</param>
 public readonly record struct GuardPlan(long ResignAt, long DropAt);
 
 /// <summary>The guard's decisions: how long the addresses of a killed VRRP process stay, when to resign on its behalf,
@@ -31,10 +33,12 @@ public static class GuardChecks
     /// changed. Source: EX_TEMPFAIL in sysexits.h.</summary>
     public const int RestartExitCode = 75;
 
-    /// <summary>The sliding window in which deaths are counted.</summary>
+    /// <summary>The length of the sliding window in which deaths of the VRRP process count toward
+    /// <see cref="MaxDeaths"/>.</summary>
     public const long DeathWindowNs = 60_000_000_000;
 
-    // Stay below the three intervals after which backups take over.
+    // How many advertisement intervals the guard waits for a restarted process. It is less than the three intervals
+    // after which backups take over.
     private const int IntervalsToWait = 2;
 
     /// <summary>Returns the guard's schedule for one router's addresses.</summary>
@@ -58,8 +62,8 @@ public static class GuardChecks
             return new GuardPlan(VirtualRouterTimes.Never, diedAt);
         }
 
-        // Wait only for a "free" router. A "bound" router restarts as a backup, because it must first learn from the
-        // cluster whether its resource runs here.
+        // Wait for the restarted process only if the router's class is "free". A "bound" router restarts as a backup
+        // anyway, because it must first ask the cluster whether its resource runs here.
         var waitNs = IntervalsToWait * intervalNs;
         var resignAt = restarts && settings.Class == VipClass.Free && waitNs >= RestartNs
             ? Math.Clamp(held.AdvertAt + waitNs, diedAt, diedAt + LongestWaitNs)

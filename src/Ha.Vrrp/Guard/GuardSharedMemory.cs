@@ -63,7 +63,7 @@ public sealed unsafe class GuardSharedMemory : IDisposable
     public string Name => string.Create(
         CultureInfo.InvariantCulture, $"{GuardProcess}:{_file.SafeFileHandle.DangerousGetHandle()}");
 
-    /// <summary>Creates the shared memory for a plan.</summary>
+    /// <summary>Creates the shared memory, with one slot for each router of the VRRP configuration.</summary>
     /// <exception cref="LinkException">The kernel refused to create it.</exception>
     public static GuardSharedMemory Create(VrrpPlan plan)
     {
@@ -77,8 +77,8 @@ public sealed unsafe class GuardSharedMemory : IDisposable
 
     /// <summary>Opens the shared memory of a running guard.</summary>
     /// <param name="name">The memory's <see cref="Name"/>.</param>
-    /// <param name="plan">This process's plan, which must match the guard's.</param>
-    /// <exception cref="LinkException">The guard does not exist or has a different plan.</exception>
+    /// <param name="plan">This process's VRRP configuration, which must match the guard's.</param>
+    /// <exception cref="LinkException">The guard does not exist or has a different configuration.</exception>
     public static GuardSharedMemory Open(string name, VrrpPlan plan)
     {
         if (name.Split(':') is not [var process, var number]
@@ -162,7 +162,7 @@ public sealed unsafe class GuardSharedMemory : IDisposable
 
     private static long SizeOf(int routers) => HeadBytes + ((long)routers * sizeof(Slot));
 
-    // An FNV-1a hash that is equal for plans with the same routers, addresses and routes.
+    // Returns an FNV-1a hash that is equal for configurations with the same routers, addresses and routes.
     private static ulong FingerprintOf(VrrpPlan plan)
     {
         var hash = 14695981039346656037UL;

@@ -13,9 +13,9 @@ public sealed class GuardedProcess : IDisposable
     private const int FailedCode = 1;
     private const long LongestWaitNs = 60 * LinkClock.Second;
 
-    // Disable tiered compilation: the runtime suspends all threads to swap in optimized code, and does so from a
-    // normal-priority thread, so advertisements would stall on a busy host. The gen0 size is 32 MB (the value is
-    // hexadecimal), which the process takes most of a day to fill.
+    // Runtime settings for the VRRP process. Tiered compilation is off, because a normal-priority thread suspends all
+    // threads to swap in optimized code, which would stall advertisements on a busy host. The GC's generation 0 is 32
+    // MB (the value is hexadecimal), which the process takes most of a day to fill.
     private static readonly Dictionary<string, string> s_environment = new()
     {
         ["DOTNET_TieredCompilation"] = "0", ["DOTNET_GCgen0size"] = "2000000",
@@ -32,10 +32,10 @@ public sealed class GuardedProcess : IDisposable
     private readonly List<long> _deaths = [];
     private volatile bool _isEnding;
 
-    /// <summary>Prepares the guard without starting the process.</summary>
-    /// <param name="plan">The VRRP process's plan.</param>
-    /// <param name="program">The executable to start.</param>
-    /// <param name="arguments">Its arguments; the name of the shared memory is appended.</param>
+    /// <summary>Prepares the guard without starting the VRRP process.</summary>
+    /// <param name="plan">The VRRP configuration that the process will run.</param>
+    /// <param name="program">The path of the VRRP process's executable.</param>
+    /// <param name="arguments">The executable's arguments. The guard appends the name of the shared memory.</param>
     /// <param name="stateFile">The file in which the process saves the original sysctl values.</param>
     /// <param name="log">Writes a log message.</param>
     /// <exception cref="LinkException">The shared memory cannot be created.</exception>

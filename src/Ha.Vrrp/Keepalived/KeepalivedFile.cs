@@ -23,7 +23,8 @@ internal sealed class KeepalivedFile(string node, List<string> notes)
 
     public string Fifo { get; set; } = "";
 
-    /// <summary>The global script_user, as USER or USER:GROUP.</summary>
+    /// <summary>The account that keepalived's global script_user setting names, as USER or USER:GROUP; empty if it is
+    /// not set.</summary>
     public string ScriptUser { get; set; } = "";
 
     public List<string> MailTo { get; } = [];

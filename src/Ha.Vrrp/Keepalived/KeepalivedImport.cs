@@ -14,7 +14,8 @@ public sealed record KeepalivedResult(string Text, IReadOnlyList<string> Notes, 
 /// as dropped.</summary>
 public static class KeepalivedImport
 {
-    // Keywords that are dropped silently: the behavior is either always on or tunes a feature that does not exist here.
+    // The keepalived keywords that are dropped without a note. Each either enables behavior that is always on in
+    // HaCluster, or tunes a feature that HaCluster does not have.
     private static readonly HashSet<string> s_harmless = new(StringComparer.Ordinal)
     {
         "router_id", "dynamic_interfaces", "vrrp_rt_priority", "vrrp_priority",
@@ -92,7 +93,7 @@ public static class KeepalivedImport
         }
     }
 
-    // keepalived also ignores a check that has no script, process or file.
+    // Adds the check, unless it names no script, process or file. keepalived ignores such a check too.
     private static void AddCheck(KeepalivedFile file, KeepalivedStatement statement, KeepalivedCheck check)
     {
         if (check.Entries.Exists(entry => entry.Item1 is "command" or "process" or "file"))

@@ -21,7 +21,8 @@ internal sealed class KeepalivedInstance
     private readonly KeepalivedGroup? _group;
     private int _version;
 
-    // True if the priority is 255, either explicitly or by keepalived's default for state MASTER.
+    // True if keepalived gives this instance priority 255: either the priority is set to 255, or it is unset and the
+    // state is MASTER.
     private bool _isHighest;
 
     private KeepalivedInstance(KeepalivedFile file, string name)
@@ -98,7 +99,8 @@ internal sealed class KeepalivedInstance
             case "priority":
                 if (_file.Number(statement, statement.Value, 1, 255) is { } priority)
                 {
-                    // keepalived treats 255 as just a high priority, but VRRP reserves it for the address owner.
+                    // Import priority 255 as 254. keepalived treats 255 as just a high priority, but VRRP reserves it
+                    // for the address owner.
                     var isHighest = priority is HoconScalar { Text: "255" };
                     _member.Insert(0, ("priority", isHighest ? HoconWriter.Text("254") : priority));
                     if (isHighest)
@@ -195,7 +197,8 @@ internal sealed class KeepalivedInstance
         }
     }
 
-    // An interval that the VRRP version cannot encode is rounded or clamped the same way keepalived does it.
+    // Converts advert_int. If the instance's VRRP version cannot encode the interval in an advertisement, the interval
+    // is rounded or clamped as keepalived does.
     private void TakeInterval(KeepalivedStatement statement)
     {
         if (!KeepalivedFile.TrySeconds(statement.Value, out var seconds))
@@ -340,7 +343,8 @@ internal sealed class KeepalivedInstance
         }
     }
 
-    // Each line is "NAME [weight N [reverse]]" and names a check, or an interface that must be up.
+    // Converts a track_* block. Each of its lines is "NAME [weight N [reverse]]" and names a check, or a network
+    // interface that must be up.
     private void TakeTrack(KeepalivedStatement statement, bool hasWeights)
     {
         var isInterface = statement.Name == "track_interface";

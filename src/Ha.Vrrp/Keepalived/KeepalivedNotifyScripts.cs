@@ -2,9 +2,9 @@ using Ha.Hocon;
 
 namespace Ha.Vrrp.Keepalived;
 
-/// <summary>Converts the notify scripts of a keepalived instance. keepalived runs notify_STATE with its configured
-/// arguments when the instance enters that state, and runs notify on every state change with four extra
-/// arguments.</summary>
+/// <summary>Converts the notify scripts of a keepalived instance. keepalived runs a script such as notify_master, with
+/// its configured arguments, when the instance enters that state. It runs the plain notify script on every state
+/// change, with four extra arguments.</summary>
 internal sealed class KeepalivedNotifyScripts(KeepalivedFile file)
 {
     private readonly List<(string Key, HoconValue Value)> _entries = [];

@@ -54,7 +54,8 @@ internal static class KeepalivedRoutes
 
             words.Add(word);
 
-            // keepalived reads this number as decimal, but the ip command reads it as hexadecimal.
+            // Convert the tos or dsfield value to hexadecimal. keepalived reads it as decimal, but the ip command reads
+            // it as hexadecimal.
             if (word is "tos" or "dsfield" && at + 1 < line.Words.Count
                 && byte.TryParse(line.Words[at + 1], NumberStyles.None, CultureInfo.InvariantCulture, out var service))
             {

@@ -4,7 +4,7 @@ using Ha.Vrrp.Guard;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>The operations that the address thread performs.</summary>
+/// <summary>The operations that <see cref="AddressThread"/> performs on a router's virtual IPs.</summary>
 internal enum AddressOrder
 {
     /// <summary>Add all addresses of a router and keep renewing them.</summary>
@@ -13,8 +13,9 @@ internal enum AddressOrder
     /// <summary>Remove a router's addresses.</summary>
     Remove,
 
-    /// <summary>Announce each address once. Number is the position in the announcement sequence, starting at 1, or 0
-    /// for an extra announcement.</summary>
+    /// <summary>Send one gratuitous ARP or neighbor advertisement for each address.
+    /// <see cref="AddressThreadCommand.Number"/> is its position in the series that follows a takeover, starting at 1,
+    /// or 0 if it is not part of that series.</summary>
     Announce,
 }
 
@@ -26,25 +27,27 @@ internal readonly record struct AddressThreadCommand(AddressOrder Order, int Rou
 /// lifetime (lease), so they expire if this process dies or the advertisement thread stalls.</summary>
 internal sealed class AddressThread : IDisposable
 {
-    /// <summary>The lifetime of an address that is not renewed. In measurements, the kernel removes it within another
-    /// half second.</summary>
+    /// <summary>The lifetime of an address that is not renewed. In measurements, the kernel removed expired addresses
+    /// up to half a second late.</summary>
     public const uint LeaseSeconds = 2;
 
-    // Several renewal attempts fit into one lease.
+    // The interval at which addresses are renewed. It is short enough for several attempts within one lease.
     private const long RenewIntervalNs = 400 * LinkClock.Millisecond;
 
     // Addresses are not renewed if the advertisement thread has made no progress for this long.
     private const long SilenceLimitNs = LinkClock.Second;
 
-    // From this announcement on, also send the ARP request form. By then the previous holder no longer answers it.
+    // From the third gratuitous ARP after a takeover, an ARP request is sent in addition to the ARP reply. By then the
+    // previous holder of the address no longer answers the request.
     private const int ArpRequestFrom = 3;
     private const int QueueSize = 1024;
 
-    // Bringing a device down holds the RTNL lock for tens of milliseconds, so it is delayed until the handover is over.
+    // How long a macvlan stays up after its addresses are removed. Bringing a device down holds the kernel's RTNL lock
+    // for tens of milliseconds, so it waits until the handover is over.
     private const long SwitchOffDelayNs = 300 * LinkClock.Millisecond;
 
-    // Extra announcements after a takeover. The previous holder may briefly keep sending from the same virtual MAC,
-    // which makes switches learn the wrong port until this host transmits again.
+    // The times after a takeover at which an extra gratuitous ARP is sent. The previous holder may briefly keep sending
+    // from the same virtual MAC, which makes switches learn the wrong port until this host transmits again.
     private static readonly long[] s_reannounceAfterNs =
         [.. new[] { 2, 4, 7, 10, 14, 19, 25, 32, 40, 50, 62, 76 }.Select(ms => ms * LinkClock.Millisecond)];
 
@@ -106,7 +109,7 @@ internal sealed class AddressThread : IDisposable
         _board = board;
     }
 
-    /// <summary>The events for the non-real-time threads.</summary>
+    /// <summary>The queue of events that this thread reports to the non-real-time part of the process.</summary>
     public SpscQueue<VrrpLinkEvent> Events { get; } = new(QueueSize);
 
     /// <summary>Starts the thread.</summary>

@@ -13,7 +13,7 @@ internal sealed class AdvertSender : IDisposable
     private const int Ipv6Bytes = 40;
     private const byte TimeToLive = 255;
 
-    // Internetwork control: DSCP CS6.
+    // The IP type of service of advertisements: DSCP CS6 (internetwork control).
     private const byte ServiceClass = 0xc0;
 
     private readonly VirtualRouterSettings _settings;

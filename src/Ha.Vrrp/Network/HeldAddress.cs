@@ -48,8 +48,8 @@ internal sealed class HeldAddress
         AnnounceDevice = announceDevice;
         Hardware = device.Hardware;
 
-        // Use a host prefix on a macvlan. The parent interface already has the subnet route, and a second one would
-        // attract its traffic. Only a link-local address needs its /64.
+        // On a macvlan, add the address as a /32 or /128. The parent interface already has the subnet route, and a
+        // second such route would attract its traffic. Only a link-local address needs its /64.
         var prefix = !isVirtual ? address.PrefixLength
             : !address.Address.IsIpv6 ? OwnPrefixIpv4
             : address.Address.IsLinkLocal ? LinkLocalPrefix : OwnPrefixIpv6;

@@ -27,8 +27,8 @@ public static class InterfaceAddresses
         ];
     }
 
-    /// <summary>Returns true if an address is configured on this host. It reads the kernel's tables in /proc, because
-    /// it is polled in the middle of a move.</summary>
+    /// <summary>Returns true if an address is configured on this host. The method is polled while an address moves
+    /// between hosts, so it reads the kernel's tables directly from /proc.</summary>
     public static bool IsSet(VrrpAddress address)
     {
         try

@@ -58,9 +58,10 @@ public static class KernelSettingPlan
     }
 
     /// <summary>Returns the settings that allow turning off rp_filter on a single device. The kernel uses the maximum
-    /// of "all" and the device's own value, so "all" is copied to each device and then set to 0.</summary>
-    /// <param name="all">The current value of "all".</param>
-    /// <param name="own">The current value of each device.</param>
+    /// of conf/all/rp_filter and the device's own value. The settings therefore copy the "all" value to each device and
+    /// then set "all" to 0.</summary>
+    /// <param name="all">The current value of conf/all/rp_filter.</param>
+    /// <param name="own">The current rp_filter value of each device.</param>
     public static IReadOnlyList<KernelSetting> LiftReversePathFilter(int all, IReadOnlyDictionary<string, int> own) =>
         all == 0
             ? []

@@ -4,8 +4,8 @@ using System.Text;
 namespace Ha.Vrrp.Network;
 
 /// <summary>Applies sysctl values and later restores the originals. The originals are also saved in a file, so that
-/// they survive a crash. If several processes on a host set the same value, all record the original that the first one
-/// found, and the last to exit restores it.</summary>
+/// they survive a crash. Several VRRP processes on a host may set the same sysctl. They all record the original value
+/// that the first process found, and the last process to exit restores it.</summary>
 /// <param name="stateFile">The file for the original values; null for none.</param>
 /// <param name="root">/proc/sys, or a test directory.</param>
 public sealed class KernelSettings(string? stateFile, string root = "/proc/sys")
@@ -94,8 +94,8 @@ public sealed class KernelSettings(string? stateFile, string root = "/proc/sys")
     /// <summary>Restores the original values, except those that another VRRP process still needs.</summary>
     public void Restore()
     {
-        // In path order, "all" normally comes before the interfaces, so rp_filter stays in effect while their values
-        // are lowered again.
+        // Sorting by path normally restores conf/all/rp_filter before the per-interface values. Filtering thus stays in
+        // effect while those values are lowered again.
         var others = Others();
         foreach (var (path, value) in _before.OrderBy(pair => pair.Key, StringComparer.Ordinal))
         {

@@ -9,8 +9,8 @@ public sealed class LatenessMeter
 {
     private const int Buckets = 40;
 
-    // All counts are halved when the total reaches this, which first happens after five minutes at 100 advertisements
-    // per second.
+    // When the total count reaches this value, all buckets are halved, so that old samples fade. At 100 advertisements
+    // per second, that first happens after five minutes.
     private const int HalfLife = 32_768;
 
     private readonly long[] _counts = new long[Buckets];
@@ -55,9 +55,9 @@ public sealed class LatenessMeter
         return Worst;
     }
 
-    /// <summary>The shortest advertisement interval that this host can sustain: four times the 99.9th percentile of
-    /// lateness, and at least one centisecond. The down interval of three advertisements is then twelve times that
-    /// percentile.</summary>
+    /// <summary>The shortest advertisement interval that this host can sustain, in nanoseconds. It is four times the
+    /// 99.9th percentile of the wake-up lateness, and at least one centisecond. Backups wait three intervals, so they
+    /// tolerate twelve times that lateness.</summary>
     public long Floor => Math.Max(VirtualRouterTimes.CentisecondNs, _sum < 1000 ? 0 : 4 * Quantile(0.999));
 
     private void Decay()

@@ -14,7 +14,8 @@ internal sealed class LinkRouter(
     VirtualRouterSettings settings, AdvertSender sender, HeldAddress[] addresses, LinkPort port, int place,
     VrrpAddress[] members)
 {
-    // The minimum clock difference that is tolerated before a sender's HMAC trailers are rejected as stale.
+    // HMAC trailers are rejected as stale if the sender's clock differs too much from the local one. A difference of
+    // this many seconds is always tolerated.
     private const int MinWindowSeconds = 5;
 
     public VirtualRouterSettings Settings { get; } = settings;
@@ -69,7 +70,7 @@ internal sealed class LinkRouter(
 /// <summary>A network interface with its packet socket and the virtual routers that use it.</summary>
 /// <param name="device">The interface.</param>
 /// <param name="socket">Its packet socket.</param>
-/// <param name="routers">The routers' indexes in the plan.</param>
+/// <param name="routers">The routers' indexes in this host's VRRP configuration.</param>
 /// <param name="settings">The routers' settings, in the same order.</param>
 internal sealed class LinkPort(
     LinkDevice device, LinkSocket socket, int[] routers, VirtualRouterSettings[] settings)
@@ -78,7 +79,7 @@ internal sealed class LinkPort(
 
     public LinkSocket Socket { get; } = socket;
 
-    /// <summary>The routers' indexes in the plan.</summary>
+    /// <summary>The indexes, in this host's VRRP configuration, of the routers that use this interface.</summary>
     public int[] Routers { get; } = routers;
 
     /// <summary>The routers' settings, in the order of <see cref="Routers"/>.</summary>

@@ -39,7 +39,7 @@ internal sealed unsafe class LinkSignal : IDisposable
         return true;
     }
 
-    /// <summary>Waits until any given descriptor is readable.</summary>
+    /// <summary>Waits until the given file descriptor is readable.</summary>
     /// <returns>False on timeout.</returns>
     public static bool WaitFor(int descriptor, TimeSpan limit)
     {

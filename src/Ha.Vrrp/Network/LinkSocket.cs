@@ -187,8 +187,9 @@ internal sealed unsafe class LinkSocket : IDisposable
         return socket;
     }
 
-    // The kernel's timestamp is wall-clock time, so convert it to the monotonic clock by way of its age. An implausible
-    // age, as after a clock step, is ignored.
+    // Returns the frame's arrival time on LinkClock. The kernel's timestamp is wall-clock time, so the frame's age is
+    // computed from it and subtracted from the current monotonic time. An implausible age, as after a clock step, is
+    // ignored.
     private long ArrivalOf(int controlBytes)
     {
         var now = LinkClock.Now;

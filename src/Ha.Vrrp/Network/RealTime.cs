@@ -53,10 +53,10 @@ public static unsafe class RealTime
         _ = Libc.sched_setscheduler(0, LinkNative.SchedulingOther, &none);
     }
 
-    /// <summary>Gives all threads of this process, and those that they start later, the nice value -20, because the
-    /// advertisement thread sometimes waits for them during a garbage collection or on a runtime lock. They are not
-    /// made real-time, because the runtime would assign its own priorities, and a thread that spins on a lock could
-    /// then starve the lock's holder.</summary>
+    /// <summary>Gives all current and future threads of this process the nice value -20. The advertisement thread
+    /// sometimes waits for the other threads, during a garbage collection or on a runtime lock. They are not made
+    /// real-time, because the runtime would assign its own priorities, and a thread that spins on a lock could then
+    /// starve the lock's holder.</summary>
     /// <returns>False if this is not permitted.</returns>
     public static bool ReniceAllThreads()
     {
@@ -76,8 +76,9 @@ public static unsafe class RealTime
         ? ""
         : $"memory is not locked: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}; it needs CAP_IPC_LOCK";
 
-    /// <summary>The types that the real-time process may run between two advertisements: this project's, except those
-    /// that read configuration files, and the netlink and address announcement code in Ha.Resources.</summary>
+    /// <summary>The types whose code the VRRP process may run between two advertisements, and which are therefore
+    /// compiled in advance. They are the types of this assembly, except the configuration readers, plus the netlink and
+    /// gratuitous ARP code in Ha.Resources.</summary>
     internal static IEnumerable<Type> PreparedTypes => typeof(RealTime).Assembly.GetTypes()
         .Where(type => type.Namespace?.StartsWith("Ha.", StringComparison.Ordinal) == true
             && !IsBeside(type, typeof(VrrpReader))
@@ -111,7 +112,8 @@ public static unsafe class RealTime
         }
     }
 
-    // Namespaces come from types, not from strings, so that moving the code cannot silently empty the selection.
+    // Returns true if the type is in the example type's namespace or below it. Naming a type instead of a namespace
+    // string means that moving the code cannot silently leave nothing to match.
     private static bool IsBeside(Type type, Type example) =>
         type.Namespace?.StartsWith(example.Namespace!, StringComparison.Ordinal) == true;
 }

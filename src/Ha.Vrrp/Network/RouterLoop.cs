@@ -15,14 +15,14 @@ internal sealed unsafe class RouterLoop : IDisposable
     // Wake at least this often to update the heartbeat, without which the address thread stops renewing leases.
     private const long LongestWaitNs = 200 * LinkClock.Millisecond;
 
-    // The maximum time that a resignation waits for the addresses to be removed.
+    // The maximum time that a priority 0 advertisement (a resignation) waits for the addresses to be removed.
     private const long ReleaseLimitNs = 50 * LinkClock.Millisecond;
 
-    // The maximum time that the first advertisement of a handover waits for the addresses to be added. It is shorter
-    // than the next candidate's takeover delay.
+    // During a handover, the maximum time that the new active router's first advertisement waits for the addresses to
+    // be added. It is shorter than the delay after which the next backup would take over.
     private const long InstallLimitNs = 8 * LinkClock.Millisecond;
 
-    // The gap between the copies of a resignation.
+    // The time between the repeated copies of a priority 0 advertisement.
     private const long CopyGapNs = LinkClock.Millisecond;
 
     // The minimum time between two responses to an address conflict.
@@ -98,7 +98,7 @@ internal sealed unsafe class RouterLoop : IDisposable
     /// <summary>How late the thread wakes up for its deadlines.</summary>
     public LatenessMeter Lateness { get; } = new();
 
-    /// <summary>The events for the non-real-time threads.</summary>
+    /// <summary>The queue of events that this thread reports to the non-real-time part of the process.</summary>
     public SpscQueue<VrrpLinkEvent> Events { get; } = new(QueueSize);
 
     /// <summary>Why the thread has no real-time priority; empty if it has.</summary>

@@ -6,8 +6,8 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Network;
 
-/// <summary>The network layer of a VRRP process: its sockets, macvlans, sysctls and two real-time threads. It is built
-/// from a plan, and restores the host's state when disposed.</summary>
+/// <summary>The network layer of a VRRP process: its sockets, macvlans, sysctls and two real-time threads. Disposing it
+/// undoes its changes to the host.</summary>
 public sealed class VrrpLink : IDisposable
 {
     private readonly VrrpPlan _plan;
@@ -26,8 +26,9 @@ public sealed class VrrpLink : IDisposable
     private readonly AddressThread _addressThread;
     private readonly RouterLoop _loop;
 
-    /// <summary>Opens the sockets and creates the devices that the plan needs, without sending anything yet.</summary>
-    /// <param name="plan">The routers to run.</param>
+    /// <summary>Opens the sockets and creates the devices that the routers need, without sending anything
+    /// yet.</summary>
+    /// <param name="plan">The VRRP configuration to run.</param>
     /// <param name="stateFile">The file that saves the original sysctl values; null for none.</param>
     /// <param name="board">The memory shared with the guard, whose held addresses are taken over; null if there is no
     /// guard.</param>

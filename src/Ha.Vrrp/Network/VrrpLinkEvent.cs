@@ -7,38 +7,41 @@ namespace Ha.Vrrp.Network;
 /// properties that it uses.</summary>
 public enum VrrpLinkEventKind
 {
-    /// <summary>A router changed its role, as described by From, To and Cause.</summary>
+    /// <summary>A router changed its role. The event's From, To and Cause properties describe the change.</summary>
     Became,
 
-    /// <summary>The state machine reported the diagnostic in Note.</summary>
+    /// <summary>The state machine reported a diagnostic, which is in <see cref="VrrpLinkEvent.Note"/>.</summary>
     Note,
 
-    /// <summary>An advertisement was discarded. Number is the <see cref="VrrpDiscard"/> reason.</summary>
+    /// <summary>An advertisement was discarded. <see cref="VrrpLinkEvent.Number"/> is the <see cref="VrrpDiscard"/>
+    /// reason.</summary>
     Discarded,
 
-    /// <summary>Another host claims the virtual IP in Address.</summary>
+    /// <summary>Another host claims the virtual IP in <see cref="VrrpLinkEvent.Address"/>.</summary>
     Conflict,
 
-    /// <summary>Another program removed the virtual IP in Address, and it was added again.</summary>
+    /// <summary>Another program removed the virtual IP in <see cref="VrrpLinkEvent.Address"/>, and this process added
+    /// it again.</summary>
     Restored,
 
-    /// <summary>The kernel refused to add or remove Address. Number is the errno.</summary>
+    /// <summary>The kernel refused to add or remove <see cref="VrrpLinkEvent.Address"/>.
+    /// <see cref="VrrpLinkEvent.Number"/> is the errno.</summary>
     Refused,
 
-    /// <summary>The kernel refused a route or rule. Length is its index in the router's list, and Number is the
-    /// errno.</summary>
+    /// <summary>The kernel refused a route or rule. <see cref="VrrpLinkEvent.Length"/> is its index among the router's
+    /// routes and rules, and <see cref="VrrpLinkEvent.Number"/> is the errno.</summary>
     RouteRefused,
 
-    /// <summary>An interface went up (Number is 1) or down (Number is 0).</summary>
+    /// <summary>An interface went up or down. <see cref="VrrpLinkEvent.Number"/> is 1 for up and 0 for down.</summary>
     Link,
 
     /// <summary>An address other than a virtual IP changed on an interface.</summary>
     Addresses,
 
-    /// <summary>An advertisement could not be sent. Number is the errno.</summary>
+    /// <summary>An advertisement could not be sent. <see cref="VrrpLinkEvent.Number"/> is the errno.</summary>
     SendFailed,
 
-    /// <summary>The thread woke up Length nanoseconds late.</summary>
+    /// <summary>The thread woke up late, by <see cref="VrrpLinkEvent.Length"/> nanoseconds.</summary>
     Late,
 }
 

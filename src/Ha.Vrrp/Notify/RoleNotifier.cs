@@ -21,7 +21,7 @@ public sealed class RoleNotifier : IAsyncDisposable
     private readonly List<Task> _running = [];
 
     /// <summary>Starts the background tasks.</summary>
-    /// <param name="plan">The routers and their recipients.</param>
+    /// <param name="plan">The VRRP configuration, with the notify scripts and alert recipients.</param>
     /// <param name="host">This host's name.</param>
     /// <param name="log">Writes a log message.</param>
     public RoleNotifier(VrrpPlan plan, string host, Action<string> log)

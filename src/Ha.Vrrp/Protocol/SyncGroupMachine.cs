@@ -4,7 +4,8 @@ namespace Ha.Vrrp.Protocol;
 /// its role, all change in the same step. A router without a sync group is treated as a group of one.</summary>
 public static class SyncGroupMachine
 {
-    // Each round gives every router at most one event. The longest chain is a fault, a demotion and a promotion.
+    // The maximum number of passes in which one event's consequences spread through the group. Each pass gives every
+    // router at most one event. The longest chain is a fault, a demotion and a promotion.
     private const int MaxRounds = 4;
 
     /// <summary>Applies an event to one router and propagates the consequences to the rest of its group.</summary>
@@ -118,8 +119,8 @@ public static class SyncGroupMachine
         return true;
     }
 
-    // Promotes all routers or none. Normally each must be ready to take over. If one is already active, because it was
-    // ordered to take over, the others only need to be eligible.
+    // Makes all routers of the group active, or none. Normally each must be ready to take over. If one is already
+    // active because of a takeover command, the others only need to be allowed to be active.
     private static bool Promote(
         ReadOnlySpan<VirtualRouterSettings> routers, Span<VirtualRouterState> states, long nowNs,
         ref EffectBuffer effects)

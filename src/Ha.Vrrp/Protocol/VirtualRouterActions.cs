@@ -47,10 +47,10 @@ internal static class VirtualRouterActions
             ReleasedEpoch = releasedEpoch,
         });
 
-    /// <summary>Sends the periodic advertisement. Until a peer has been received, a router of class "free" uses the
-    /// pseudo-header checksum in every tenth one. An active keepalived rejects advertisements with the RFC 9568
-    /// checksum and stops sending its own while it receives them, so both routers would otherwise stay active after a
-    /// partition heals.</summary>
+    /// <summary>Sends the periodic advertisement. Until a router of class "free" has received a peer's advertisement,
+    /// it uses the older pseudo-header checksum in every tenth one. This is for keepalived: while active, it rejects
+    /// advertisements with the RFC 9568 checksum and stops sending its own when it receives them. Both routers would
+    /// then stay active after a partition heals.</summary>
     internal static VirtualRouterState SendDueAdvert(
         VirtualRouterSettings settings, in VirtualRouterState state, ref EffectBuffer effects)
     {
@@ -62,8 +62,8 @@ internal static class VirtualRouterActions
         return next;
     }
 
-    /// <summary>Begins a planned handover of addresses that may briefly be on two hosts. Sends priority 0 first and
-    /// keeps the addresses until a successor advertises, so that clients see no gap.</summary>
+    /// <summary>Begins a planned handover, for addresses that may briefly be on two hosts. The router sends a priority
+    /// 0 advertisement but keeps the addresses until a successor advertises, so that clients see no gap.</summary>
     internal static VirtualRouterState BeginHandover(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs, ref EffectBuffer effects)
     {

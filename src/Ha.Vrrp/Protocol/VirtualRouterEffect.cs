@@ -17,10 +17,10 @@ public enum VirtualRouterEffectKind
     /// <summary>Remove the addresses.</summary>
     RemoveAddresses,
 
-    /// <summary>Report a role change, described by From, To and Cause.</summary>
+    /// <summary>Report a role change. The effect's From, To and Cause properties describe the change.</summary>
     Became,
 
-    /// <summary>Report the diagnostic in Note.</summary>
+    /// <summary>Report the diagnostic in <see cref="VirtualRouterEffect.Note"/>.</summary>
     Note,
 }
 
@@ -83,8 +83,8 @@ public readonly record struct VirtualRouterEffect
     /// completed.</summary>
     public bool WaitsForAddresses { get; init; }
 
-    /// <summary>The grant that this priority 0 advertisement releases, with the addresses already removed; 0 for
-    /// none.</summary>
+    /// <summary>The number of the grant that this priority 0 advertisement gives up; 0 for none. The grant's addresses
+    /// are removed before the advertisement is sent.</summary>
     public ulong ReleasedEpoch { get; init; }
 
     /// <summary>The previous role.</summary>

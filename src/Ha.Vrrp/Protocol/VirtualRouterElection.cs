@@ -7,7 +7,7 @@ using static VirtualRouterActions;
 /// tests/Ha.Tests/Vrrp/conformance.md.</remarks>
 internal static class VirtualRouterElection
 {
-    /// <summary>Handles an advertisement in the Backup role (rules S05 to S07).</summary>
+    /// <summary>Handles an advertisement in the Backup role (rules S05 to S07 in conformance.md).</summary>
     internal static VirtualRouterState InBackup(
         VirtualRouterSettings settings, in VirtualRouterState state, in VirtualRouterEvent received, long nowNs,
         ref EffectBuffer effects)
@@ -28,7 +28,8 @@ internal static class VirtualRouterElection
         var waiting = isLower && mayPreempt ? StartPreemptDelay(settings, state, nowNs) : state;
         if (isLower && mayPreempt && nowNs >= waiting.PreemptAt)
         {
-            // Preemption (rule S07): ignore the lower-priority advertisement, so that the down timer expires.
+            // Preemption (rule S07 in conformance.md): ignore the lower-priority advertisement, so that the down timer
+            // expires.
             return waiting with { IsPreempting = true };
         }
 
@@ -53,7 +54,7 @@ internal static class VirtualRouterElection
         };
     }
 
-    /// <summary>Handles an advertisement in the Active role (rules S12 to S15 and S20).</summary>
+    /// <summary>Handles an advertisement in the Active role (rules S12 to S15 and S20 in conformance.md).</summary>
     internal static VirtualRouterState InActive(
         VirtualRouterSettings settings, in VirtualRouterState state, in VirtualRouterEvent received, long nowNs,
         ref EffectBuffer effects)
@@ -94,8 +95,8 @@ internal static class VirtualRouterElection
             : OnLowerPriority(settings, state, own, nowNs, ref effects);
     }
 
-    // Becomes backup because a higher-priority router or the awaited successor is active (rule S13). No priority 0
-    // advertisement is needed.
+    // Becomes backup because another router is active: one with a higher priority, or the successor in a planned
+    // handover (rule S13 in conformance.md). No priority 0 advertisement is needed.
     private static VirtualRouterState StepDown(
         VirtualRouterSettings settings, in VirtualRouterState state, in VirtualRouterEvent received, byte own,
         RoleCause cause, ref EffectBuffer effects)
@@ -112,8 +113,8 @@ internal static class VirtualRouterElection
         return SetRole(backup, VirtualRouterRole.Backup, cause, ref effects);
     }
 
-    // A lower-priority router is also active (rule S14). Advertise immediately so that it steps down, and announce
-    // again to correct the clients' ARP caches.
+    // A lower-priority router is also active (rule S14 in conformance.md). Advertise immediately so that it steps down,
+    // and resend gratuitous ARP to correct the clients' ARP caches.
     private static VirtualRouterState OnLowerPriority(
         VirtualRouterSettings settings, in VirtualRouterState state, byte own, long nowNs, ref EffectBuffer effects)
     {
@@ -129,7 +130,8 @@ internal static class VirtualRouterElection
         return state with { AdvertAt = nowNs + VirtualRouterTimes.IntervalNs(settings, state.FloorNs) };
     }
 
-    // The active router sent priority 0, so shorten the down timer (rule S05). Repeated copies count only once.
+    // The active router sent priority 0, so shorten the down timer (rule S05 in conformance.md). Repeated copies count
+    // only once.
     private static VirtualRouterState OnResignation(
         VirtualRouterSettings settings, in VirtualRouterState state, in VirtualRouterEvent received, byte priority)
     {
@@ -147,8 +149,9 @@ internal static class VirtualRouterElection
         };
     }
 
-    // Returns how long this backup waits for better candidates. Members that know their rank wait one short step per
-    // candidate ahead of them, not counting the active router. All others wait for the RFC's skew time.
+    // Returns how long this backup waits so that a better backup can take over first. If its rank (its position in the
+    // takeover order) is known, it waits RankStepNs for each backup ahead of it. Otherwise, or if external routers take
+    // part, it waits for the RFC's skew time.
     private static long TakeoverDelayNs(
         VirtualRouterSettings settings, in VirtualRouterState state, in VirtualRouterEvent received, byte own,
         byte activePriority, long activeIntervalNs) =>

@@ -6,54 +6,59 @@ namespace Ha.Vrrp.Protocol;
 /// <see cref="VirtualRouterEvent"/> that it uses.</summary>
 public enum VirtualRouterEventKind
 {
-    /// <summary>Start the router. <see cref="VirtualRouterEvent.Address"/> is the source address and IsOn is the link
-    /// state. IsKept means that the previous process was killed while active, its addresses are still installed, and no
-    /// other router has advertised since.</summary>
+    /// <summary>Start the router. <see cref="VirtualRouterEvent.Address"/> is the source address, and
+    /// <see cref="VirtualRouterEvent.IsOn"/> is true if the link is up. <see cref="VirtualRouterEvent.IsKept"/> is true
+    /// if the guard still holds the addresses of a killed process and no other router has advertised since.</summary>
     Start,
 
-    /// <summary>Stop the router. IsOn sends a priority 0 advertisement; IsKept leaves the addresses
-    /// installed.</summary>
+    /// <summary>Stop the router. If <see cref="VirtualRouterEvent.IsOn"/> is true, an active router sends a priority 0
+    /// advertisement. If <see cref="VirtualRouterEvent.IsKept"/> is true, the addresses stay installed.</summary>
     Stop,
 
-    /// <summary>An advertisement passed <see cref="AdvertChecks"/>.</summary>
+    /// <summary>An advertisement was received and passed the validation in <see cref="AdvertChecks"/>.</summary>
     AdvertReceived,
 
     /// <summary>A deadline has passed. Advertisements that arrived before the deadline must be delivered first, even if
     /// the thread woke late.</summary>
     TimerExpired,
 
-    /// <summary>The check results changed. Number is the count of failed checks; Weight is the sum of their priority
-    /// adjustments.</summary>
+    /// <summary>The results of the tracked checks changed. <see cref="VirtualRouterEvent.Number"/> is the count of
+    /// failed checks, and <see cref="VirtualRouterEvent.Weight"/> is the sum of the priority adjustments.</summary>
     TrackerChanged,
 
-    /// <summary>The link state changed. IsOn is true if the link has carrier.</summary>
+    /// <summary>The link state changed. <see cref="VirtualRouterEvent.IsOn"/> is true if the link has
+    /// carrier.</summary>
     LinkChanged,
 
-    /// <summary>The source address changed. Address is the new one, or none.</summary>
+    /// <summary>The source address for advertisements changed. <see cref="VirtualRouterEvent.Address"/> is the new one,
+    /// or the "none" address if the interface has none.</summary>
     OwnAddressChanged,
 
-    /// <summary>The cluster issued or renewed a grant. Epoch is its number, At its expiry time, and Awaited the grant
-    /// that must be released first, or 0.</summary>
+    /// <summary>The cluster issued or renewed a grant. <see cref="VirtualRouterEvent.Epoch"/> is its number and
+    /// <see cref="VirtualRouterEvent.At"/> is its expiry time. <see cref="VirtualRouterEvent.Awaited"/> is the number
+    /// of an earlier grant that must be released first, or 0.</summary>
     Granted,
 
     /// <summary>The cluster revoked the grant.</summary>
     GrantCalledBack,
 
-    /// <summary>The holder of grant number Epoch has released it or has been fenced.</summary>
+    /// <summary>The holder of an earlier grant has released it or has been fenced.
+    /// <see cref="VirtualRouterEvent.Epoch"/> is that grant's number.</summary>
     Released,
 
-    /// <summary>The bound resource started or stopped. IsOn is true if it is active on this node.</summary>
+    /// <summary>The resource that the router is bound to started or stopped. <see cref="VirtualRouterEvent.IsOn"/> is
+    /// true if it is active on this node.</summary>
     BoundChanged,
 
-    /// <summary>Quorum changed. IsOn is true if this partition has quorum.</summary>
+    /// <summary>Quorum changed. <see cref="VirtualRouterEvent.IsOn"/> is true if this partition has quorum.</summary>
     QuorumChanged,
 
-    /// <summary>The rank changed. Number is this node's position among the takeover candidates, or 0 if
-    /// unknown.</summary>
+    /// <summary>This node's position in the order in which backups take over has changed.
+    /// <see cref="VirtualRouterEvent.Number"/> is the position, starting at 1, or 0 if it is unknown.</summary>
     RankChanged,
 
-    /// <summary>The interval floor changed. At is the shortest advertisement interval that this host can sustain, in
-    /// nanoseconds.</summary>
+    /// <summary>The shortest advertisement interval that this host can sustain has changed.
+    /// <see cref="VirtualRouterEvent.At"/> is the new interval in nanoseconds.</summary>
     FloorChanged,
 
     /// <summary>Give up the addresses for a planned move.</summary>
@@ -69,13 +74,14 @@ public enum VirtualRouterEventKind
     /// <summary>The router's settings changed.</summary>
     SettingsChanged,
 
-    /// <summary>IsOn is true if another router in the sync group has a fault.</summary>
+    /// <summary>Another router in the sync group got a fault or recovered. <see cref="VirtualRouterEvent.IsOn"/> is
+    /// true while any other router has a fault.</summary>
     GroupFaultChanged,
 
     /// <summary>The sync group becomes active.</summary>
     GroupPromoted,
 
-    /// <summary>The sync group stops being active, for the reason in Cause.</summary>
+    /// <summary>The sync group stops being active. <see cref="VirtualRouterEvent.Cause"/> is the reason.</summary>
     GroupDemoted,
 }
 
@@ -92,29 +98,33 @@ public readonly record struct VirtualRouterEvent
     /// <summary>The sender of an advertisement, or this host's source address, depending on the kind.</summary>
     public VrrpAddress Address { get; init; }
 
-    /// <summary>True if the advertisement came from a cluster node.</summary>
+    /// <summary>True if the advertisement came from a configured member of the virtual router, not from an external
+    /// router.</summary>
     public bool IsFromMember { get; init; }
 
     /// <summary>In nanoseconds: the kernel's receive time, a grant's expiry time or an interval, depending on the
     /// kind.</summary>
     public long At { get; init; }
 
-    /// <summary>The count of failed checks or the rank, depending on the kind.</summary>
+    /// <summary>The count of failed checks, or this node's position in the takeover order, depending on the
+    /// kind.</summary>
     public int Number { get; init; }
 
     /// <summary>The sum of the checks' priority adjustments.</summary>
     public int Weight { get; init; }
 
-    /// <summary>A flag whose meaning depends on the kind.</summary>
+    /// <summary>True if the link is up, the bound resource is active, there is quorum, or similar. Each
+    /// <see cref="VirtualRouterEventKind"/> member documents the meaning for its kind.</summary>
     public bool IsOn { get; init; }
 
     /// <summary>True if the addresses stay installed across a start or stop.</summary>
     public bool IsKept { get; init; }
 
-    /// <summary>The number of a grant.</summary>
+    /// <summary>The number of the grant that is issued, renewed or released.</summary>
     public ulong Epoch { get; init; }
 
-    /// <summary>The number of the grant that must be released first; 0 for none.</summary>
+    /// <summary>The number of an earlier grant that its holder must release before the new grant takes effect; 0 for
+    /// none.</summary>
     public ulong Awaited { get; init; }
 
     /// <summary>The reason for a sync group's demotion.</summary>
@@ -163,7 +173,7 @@ public readonly record struct VirtualRouterEvent
     public static VirtualRouterEvent Released(ulong epoch) =>
         new() { Kind = VirtualRouterEventKind.Released, Epoch = epoch };
 
-    /// <summary>Creates an event that carries at most a boolean.</summary>
+    /// <summary>Creates an event of a kind that needs no data other than <see cref="IsOn"/>.</summary>
     public static VirtualRouterEvent Of(VirtualRouterEventKind kind, bool isOn = true) =>
         new() { Kind = kind, IsOn = isOn };
 }

@@ -119,8 +119,8 @@ public static class VirtualRouterMachine
                 settings, begun, started.IsKept ? RoleCause.Resumed : RoleCause.Started, nowNs, ref effects);
     }
 
-    // Enters the election (rules S01 and S02). The address owner becomes active immediately, as does a restarted router
-    // whose addresses the guard kept. A member of a sync group waits for the whole group.
+    // Enters the election (rules S01 and S02 in conformance.md). The address owner becomes active immediately, as does
+    // a restarted router whose addresses the guard kept. A member of a sync group waits for the whole group.
     private static VirtualRouterState Begin(
         VirtualRouterSettings settings, in VirtualRouterState state, RoleCause cause, long nowNs,
         ref EffectBuffer effects)
@@ -203,8 +203,8 @@ public static class VirtualRouterMachine
         };
     }
 
-    // Sends the advertisement and the announcements that are due (rule S11), or steps down if the timer fired much too
-    // late.
+    // Sends the advertisement and the gratuitous ARPs that are due (rule S11 in conformance.md), or steps down if the
+    // timer fired much too late.
     private static VirtualRouterState ExpireActive(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs, ref EffectBuffer effects)
     {
@@ -236,7 +236,8 @@ public static class VirtualRouterMachine
     }
 
     // The process was stalled for more than two intervals, so another router may be active. Remove the addresses, give
-    // up any grant, and listen for one skew time, as after a resignation. Only a fenced router sends priority 0.
+    // up any grant, and wait as a backup for the RFC's skew time before taking over again. Only a router of class
+    // "fenced" sends a priority 0 advertisement here.
     private static VirtualRouterState StepDownAfterStall(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs, ref EffectBuffer effects)
     {
@@ -250,8 +251,8 @@ public static class VirtualRouterMachine
         return SetRole(idle, VirtualRouterRole.Backup, RoleCause.LateWakeUp, ref effects);
     }
 
-    // The down timer expired: become active (rule S08), unless the class does not allow it yet or the sync group must
-    // decide.
+    // The down timer expired, so become active (rule S08 in conformance.md). The router stays backup if its class does
+    // not allow it to be active yet, or if its sync group must decide.
     private static VirtualRouterState OnDownTimer(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs, ref EffectBuffer effects)
     {
@@ -274,7 +275,8 @@ public static class VirtualRouterMachine
     internal static bool MayTakeOver(VirtualRouterSettings settings, in VirtualRouterState state, long nowNs) =>
         MayBeActive(settings, state, nowNs) && (state.IsReadyToTakeOver || settings.Class == VipClass.Fenced);
 
-    // A precondition has become true. A backup that was waiting only for it becomes active immediately.
+    // Called when a condition for being active, such as quorum or a grant, has become true. A backup that was waiting
+    // only for that condition becomes active immediately.
     private static VirtualRouterState PromoteIfReady(
         VirtualRouterSettings settings, in VirtualRouterState state, RoleCause cause, long nowNs,
         ref EffectBuffer effects) =>
@@ -283,7 +285,8 @@ public static class VirtualRouterMachine
             ? Promote(settings, state, cause, nowNs, ref effects)
             : state;
 
-    // A precondition may have become false. An active router that is no longer eligible resigns.
+    // Called when a condition for being active, such as quorum, may have become false. An active router that is no
+    // longer eligible resigns.
     private static VirtualRouterState ResignIfIneligible(
         VirtualRouterSettings settings, in VirtualRouterState state, RoleCause cause, long nowNs,
         ref EffectBuffer effects) =>
@@ -330,8 +333,9 @@ public static class VirtualRouterMachine
         ReleasedEpoch = state.Epoch,
     };
 
-    // A planned move; this router will not preempt its successor. A standalone "free" router keeps its addresses until
-    // the successor advertises. Any other router removes them before it sends priority 0.
+    // Gives up the active role for a planned move; this router will not preempt its successor. A "free" router outside
+    // a sync group keeps its addresses until the successor advertises, unless it is the address owner. Any other router
+    // removes them before it sends priority 0.
     private static VirtualRouterState Yield(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs, ref EffectBuffer effects) =>
         state switch
@@ -364,8 +368,8 @@ public static class VirtualRouterMachine
         return idle with { DownAt = nowNs + DownNs(settings, idle) };
     }
 
-    // Another router in the sync group stepped down. After a stall, step down without the usual resignation, because a
-    // peer may already be active.
+    // Another router in the sync group stepped down, so this one does too. If the cause was a stalled process, skip the
+    // usual priority 0 advertisement, because a peer may already be active.
     private static VirtualRouterState StepDownWithGroup(
         VirtualRouterSettings settings, in VirtualRouterState state, RoleCause cause, long nowNs,
         ref EffectBuffer effects) =>
@@ -423,8 +427,8 @@ public static class VirtualRouterMachine
             : UpdateFaultState(settings, state with { IsLinkUp = false }, RoleCause.LinkDown, nowNs, ref effects);
     }
 
-    // Enters or leaves the Fault role (rule S19). An active router sends priority 0 only if it still has a link and a
-    // source address.
+    // Enters or leaves the Fault role (rule S19 in conformance.md). An active router sends priority 0 only if it still
+    // has a link and a source address.
     private static VirtualRouterState UpdateFaultState(
         VirtualRouterSettings settings, in VirtualRouterState state, RoleCause cause, long nowNs,
         ref EffectBuffer effects)
@@ -462,9 +466,9 @@ public static class VirtualRouterMachine
         };
     }
 
-    // Becomes active (rule S08): advertise first so that other candidates back off, then add the addresses, then
-    // announce them. In a handover the previous router is still serving, so the addresses come first: it and the
-    // switches must not learn of this router before it can serve traffic.
+    // Becomes active (rule S08 in conformance.md). Normally the router advertises first, so that other backups do not
+    // take over, and then adds and announces the addresses. In a handover it adds the addresses first: the previous
+    // router is still serving, and neither that router nor the switches may see this one before it can serve traffic.
     private static VirtualRouterState Promote(
         VirtualRouterSettings settings, in VirtualRouterState state, RoleCause cause, long nowNs,
         ref EffectBuffer effects)

@@ -131,14 +131,15 @@ public sealed record VirtualRouterSettings
     /// <summary>Whether advertisements are sent by multicast or unicast.</summary>
     public VrrpTransport Transport { get; init; }
 
-    /// <summary>The source address of advertisements; none selects the interface's first address.</summary>
+    /// <summary>The source address of advertisements. The "none" address selects the interface's first suitable
+    /// address.</summary>
     public VrrpAddress Source { get; init; }
 
     /// <summary>The unicast peers. With multicast transport, these peers may also send by unicast.</summary>
     public VrrpPeer[] Peers { get; init; } = [];
 
-    /// <summary>True if routers outside the cluster take part. They do not support ranks, so the standard skew time is
-    /// used instead.</summary>
+    /// <summary>True if routers outside the cluster take part. They do not support this project's fixed takeover order
+    /// (<see cref="VirtualRouterState.Rank"/>), so the RFC's skew time is used instead.</summary>
     public bool HasForeignPeers { get; init; }
 
     /// <summary>The checksum form to send in VRRPv3 over IPv4.</summary>
@@ -164,10 +165,12 @@ public sealed record VirtualRouterSettings
     /// active, from 1 to 10.</summary>
     public int Announcements { get; init; } = 5;
 
-    /// <summary>The time after becoming active at which one more announcement is sent; 0 for none.</summary>
+    /// <summary>The time after becoming active at which one more gratuitous ARP or neighbor advertisement is sent; 0
+    /// for none.</summary>
     public long AnnounceRepeatNs { get; init; } = 5_000_000_000;
 
-    /// <summary>The interval of periodic announcements after that; 0 for none.</summary>
+    /// <summary>The interval at which gratuitous ARPs or neighbor advertisements are repeated for as long as the router
+    /// is active; 0 for no repeats.</summary>
     public long AnnounceRefreshNs { get; init; }
 
     /// <summary>The name of the router's sync group; empty for none.</summary>

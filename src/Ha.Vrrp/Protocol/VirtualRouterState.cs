@@ -110,7 +110,8 @@ public readonly record struct VirtualRouterState
     /// <summary>The current role.</summary>
     public VirtualRouterRole Role { get; init; }
 
-    /// <summary>This host's source address on the link; none if it has no usable address.</summary>
+    /// <summary>This host's source address for advertisements; the "none" address if the interface has no usable
+    /// one.</summary>
     public VrrpAddress Own { get; init; }
 
     /// <summary>True if the link has carrier.</summary>
@@ -157,26 +158,29 @@ public readonly record struct VirtualRouterState
     /// <summary>When the grant expires, on this node's monotonic clock.</summary>
     public long GrantEndsAt { get; init; }
 
-    /// <summary>True if the router has a grant, which may still be waiting for <see cref="AwaitedRelease"/>.</summary>
+    /// <summary>True if the router has received a grant. The grant takes effect only when <see cref="AwaitedRelease"/>
+    /// is 0.</summary>
     public bool HasGrant { get; init; }
 
     /// <summary>The number of the newest grant. Grants with lower numbers are ignored.</summary>
     public ulong Epoch { get; init; }
 
-    /// <summary>The number of the grant that its holder must release first; 0 for none.</summary>
+    /// <summary>The number of an earlier grant that its holder must release before this router may become active; 0 for
+    /// none.</summary>
     public ulong AwaitedRelease { get; init; }
 
-    /// <summary>The newest grant that this node has released or may have reported as released. It is never accepted
-    /// again.</summary>
+    /// <summary>The number of the newest grant that this node has released, or may have reported as released. That
+    /// grant is never accepted again.</summary>
     public ulong ReleasedEpoch { get; init; }
 
-    /// <summary>True if the bound resource is active on this node.</summary>
+    /// <summary>True if the resource that the router is bound to is active on this node.</summary>
     public bool IsBoundActive { get; init; }
 
     /// <summary>True if this node's partition has quorum.</summary>
     public bool HasQuorum { get; init; }
 
-    /// <summary>This node's position among the takeover candidates, starting at 1; 0 if unknown.</summary>
+    /// <summary>This node's position in the order in which backups take over, starting at 1; 0 if unknown. A known
+    /// position replaces the RFC's skew time with a much shorter delay.</summary>
     public int Rank { get; init; }
 
     /// <summary>True if there is no active router to wait for, so this one becomes active as soon as its class
@@ -198,10 +202,11 @@ public readonly record struct VirtualRouterState
     /// <summary>The number of advertisements sent while no peer's checksum form was known.</summary>
     public int AdvertsWithoutPeer { get; init; }
 
-    /// <summary>The number of announcements sent in the current sequence.</summary>
+    /// <summary>The number of gratuitous ARPs or neighbor advertisements sent per address in the current series. A
+    /// series starts at a takeover or after an address conflict.</summary>
     public int Announced { get; init; }
 
-    /// <summary>When the current announcement sequence started.</summary>
+    /// <summary>When the current series of gratuitous ARPs or neighbor advertisements started.</summary>
     public long AnnouncedFrom { get; init; }
 
     /// <summary>The address of the active router that was seen last.</summary>

@@ -12,8 +12,9 @@ public static class VirtualRouterTimes
     /// <summary>The deadline of a timer that is not running.</summary>
     public const long Never = long.MaxValue;
 
-    /// <summary>The delay between two consecutive ranked candidates. It is long enough for the first to add its
-    /// addresses and advertise.</summary>
+    /// <summary>How long a backup delays its takeover for each backup that is ahead of it in the takeover order
+    /// (<see cref="VirtualRouterState.Rank"/>). The delay lets the preferred backup add its addresses and advertise
+    /// first.</summary>
     public const long RankStepNs = 10_000_000;
 
     /// <summary>Nanoseconds per centisecond.</summary>
@@ -21,12 +22,13 @@ public static class VirtualRouterTimes
 
     private const long SecondNs = 1_000_000_000;
 
-    // Added to the successor's skew time, to let it complete the takeover.
+    // Extra time that a resigning router keeps its addresses beyond the successor's skew time, so that the successor
+    // can complete the takeover.
     private const long LeaveMarginNs = 100_000_000;
     private const long LongestLeaveNs = 2 * SecondNs;
 
-    // The announcement times after a takeover. They are repeated because packets get lost and the former active router
-    // may still have answered the first ones.
+    // The times after a takeover at which gratuitous ARPs are sent. There are several because packets get lost, and
+    // because the former active router may still have answered the first ones.
     private static readonly long[] s_announceAfterNs =
         [0, 20_000_000, 100_000_000, 500_000_000, 2 * SecondNs, 10 * SecondNs];
 
@@ -46,8 +48,9 @@ public static class VirtualRouterTimes
     public static long LeaveNs(VirtualRouterSettings settings, long floorNs) => LeaveMarginNs + Math.Min(
         LongestLeaveNs, settings.Version == 2 ? SecondNs : IntervalNs(settings, floorNs));
 
-    /// <summary>Returns the effective advertisement interval: the configured one or the host's floor, whichever is
-    /// longer, rounded up to a value that the protocol version can encode.</summary>
+    /// <summary>Returns the effective advertisement interval. It is the configured interval or
+    /// <paramref name="floorNs"/>, the shortest that this host can sustain, whichever is longer. The result is rounded
+    /// up to a value that the protocol version can encode.</summary>
     public static long IntervalNs(VirtualRouterSettings settings, long floorNs)
     {
         var (step, most) = settings.Version == 2

@@ -2,8 +2,8 @@ using Ha.Vrrp.Config;
 
 namespace Ha.Vrrp.Track;
 
-/// <summary>Finds the check and notify scripts of a plan that would be refused on this host, so that the problem is
-/// reported before they are needed.</summary>
+/// <summary>Finds the check and notify scripts in a VRRP configuration that this host would refuse to run, for example
+/// because their user does not exist. The problem can then be reported before a script is needed.</summary>
 public static class ScriptChecks
 {
     /// <summary>Returns one message for each script that would be refused.</summary>

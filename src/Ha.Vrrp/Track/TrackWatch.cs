@@ -8,8 +8,9 @@ using Ha.Vrrp.Network;
 
 namespace Ha.Vrrp.Track;
 
-/// <summary>Runs a plan's checks (scripts, interfaces, processes and files) outside the real-time threads and reports
-/// the results for each router. A check that hangs does not delay the others.</summary>
+/// <summary>Runs the health checks that virtual routers track (scripts, interfaces, processes and files) and reports
+/// the results for each router. The checks run outside the real-time threads, and one that hangs does not delay the
+/// others.</summary>
 public sealed class TrackWatch : IAsyncDisposable
 {
     private const uint LinkGroup = 1;
@@ -26,7 +27,7 @@ public sealed class TrackWatch : IAsyncDisposable
     private readonly Dictionary<string, int> _processes = new(StringComparer.Ordinal);
 
     /// <summary>Prepares the checks without running them.</summary>
-    /// <param name="plan">The routers and their checks.</param>
+    /// <param name="plan">The VRRP configuration, with the routers and their checks.</param>
     /// <param name="report">Called with a router's index, its fault count and its priority adjustment.</param>
     /// <param name="log">Writes a log message.</param>
     public TrackWatch(VrrpPlan plan, Action<int, int, int> report, Action<string> log)
@@ -35,7 +36,8 @@ public sealed class TrackWatch : IAsyncDisposable
         _states = new TrackState?[plan.Checks.Count];
     }
 
-    /// <summary>The state of each check, in plan order; null for a check that has no result yet.</summary>
+    /// <summary>The state of each check, in the order of <see cref="VrrpPlan.Checks"/>; null for a check that has no
+    /// result yet.</summary>
     public IReadOnlyList<TrackState?> States
     {
         get

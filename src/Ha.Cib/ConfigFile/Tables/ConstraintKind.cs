@@ -4,10 +4,11 @@ using Ha.InformationBase.Xml.Import;
 
 namespace Ha.InformationBase.ConfigFile.Tables;
 
-/// <summary>Reads, writes and imports one kind of constraint on behalf of <see cref="ConstraintSection"/>.</summary>
+/// <summary>Reads, writes and imports one kind of constraint (location, colocation, order or ticket) on behalf of
+/// <see cref="ConstraintSection"/>.</summary>
 /// <param name="name">The kind's key in the constraints section of the configuration file.</param>
 /// <param name="element">The kind's XML element name.</param>
-/// <param name="meaning">The kind's description for the reference.</param>
+/// <param name="meaning">The kind's description in reference.conf.</param>
 internal abstract class ConstraintKind(string name, string element, string meaning)
 {
     public string Name => name;
@@ -25,7 +26,8 @@ internal abstract class ConstraintKind(string name, string element, string meani
 
     public abstract IEnumerable<Rule> RulesIn(Constraint constraint);
 
-    /// <summary>True if a required resource is missing and the constraint has no resource sets.</summary>
+    /// <summary>True if the constraint omits a resource key that it needs, such as rsc or with-rsc, and has no resource
+    /// sets to replace that key.</summary>
     public abstract bool LacksResources(Constraint constraint);
 
     public abstract Constraint Read(string id, FileScope body);
@@ -62,15 +64,16 @@ internal sealed class ConstraintKind<T>(
     /// keys.</summary>
     public Func<FileScope, T, T> AfterReading { get; init; } = static (_, one) => one;
 
-    /// <summary>True if resource sets override individually named resources, in which case an import drops those
-    /// names.</summary>
+    /// <summary>True if a constraint's resource sets take precedence over the resources in keys such as rsc or first.
+    /// When an imported constraint has both, the import drops those keys.</summary>
     public bool SetsOverrideNames { get; init; }
 
-    /// <summary>Returns the reason why a CIB constraint cannot be imported, beyond the checks of its individual values;
-    /// empty if it can be.</summary>
+    /// <summary>Checks a constraint from CIB XML as a whole, in addition to the checks of its individual values.
+    /// Returns the reason why the constraint cannot be imported; empty if it can be.</summary>
     public Func<T, string> ImportError { get; init; } = static _ => "";
 
-    /// <summary>Applies the defaults that depend on several keys to an imported constraint.</summary>
+    /// <summary>Completes a constraint imported from CIB XML by filling in the defaults that depend on several of its
+    /// keys.</summary>
     public Func<T, T> AfterImport { get; init; } = static one => one;
 
     public override SchemaSection Section => table.Section;

@@ -13,7 +13,8 @@ internal sealed class ConstraintSection(IReadOnlyList<ConstraintKind> kinds)
     private static readonly ConstraintSection s_known = new(ConstraintTables.All);
     private static readonly AsyncLocal<ConstraintSection?> s_trial = new();
 
-    /// <summary>The instance with all registered kinds of constraint.</summary>
+    /// <summary>The instance that handles all kinds of constraint, including a kind added by
+    /// <see cref="RegisterForTest"/>.</summary>
     public static ConstraintSection Known => s_trial.Value ?? s_known;
 
     /// <summary>The schema for reference.conf: the constraints section, followed by each kind.</summary>
@@ -123,7 +124,8 @@ internal sealed class ConstraintSection(IReadOnlyList<ConstraintKind> kinds)
         return InOrder(kept);
     }
 
-    /// <summary>Sorts constraints by kind, in configuration file order.</summary>
+    /// <summary>Sorts constraints by kind, in the order in which a configuration file lists them: location, colocation,
+    /// order, ticket.</summary>
     public ValueList<Constraint> InOrder(IReadOnlyList<Constraint> all) =>
         kinds.SelectMany(kind => all.Where(kind.Has)).ToValueList();
 

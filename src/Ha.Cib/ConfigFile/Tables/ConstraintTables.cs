@@ -167,8 +167,8 @@ internal static class ConstraintTables
         return one.Node is null ? one : one with { Score = one.Score ?? "0" };
     }
 
-    // An unknown kind is treated as Mandatory (null). Without a kind, the legacy score attribute means Optional if it
-    // is zero.
+    // Returns the kind of an imported order constraint; null means Mandatory, and is also returned for an unknown kind.
+    // If the constraint has no kind, a legacy score of zero means Optional.
     private static string? KindOf(OrderConstraint one) =>
         one.Kind is { } kind ? s_kinds.FirstOrDefault(word => word.Equals(kind, StringComparison.OrdinalIgnoreCase))
         : one.Score is not null && Score.TryParse(one.Score, out var score) && score == Score.Zero ? "Optional"

@@ -3,8 +3,8 @@ using Ha.InformationBase.Xml.Import;
 
 namespace Ha.InformationBase.ConfigFile.Tables;
 
-/// <summary>One key of an <see cref="ElementTable{T}"/>: reads and writes a single property of the element in HOCON and
-/// in CIB XML.</summary>
+/// <summary>One key of a constraint, rule or other configuration element in an <see cref="ElementTable{T}"/>. It reads
+/// and writes the matching property of the element, both in HOCON and in CIB XML.</summary>
 internal abstract class ElementKey<T>(string name, ValueForm form)
 {
     public string Name => name;
@@ -14,7 +14,8 @@ internal abstract class ElementKey<T>(string name, ValueForm form)
     /// <summary>True for a legacy XML attribute that has no configuration file equivalent.</summary>
     public bool IsLegacy { get; init; }
 
-    /// <summary>The reason why an element that sets this key cannot be imported; empty if it can be.</summary>
+    /// <summary>The reason why an element from CIB XML cannot be imported if it sets this key; empty if the key does
+    /// not prevent an import.</summary>
     public string ImportError { get; init; } = "";
 
     public abstract bool IsSet(T element);
@@ -62,6 +63,6 @@ internal sealed class ElementKey<T, TValue>(
         return (set(element, value), problem);
     }
 
-    // Each set copies the record, so skip values that are not set.
+    // The setter copies the whole record, so it is not called for a value that is unset.
     private T With(T element, TValue value) => form.IsSet(value) ? set(element, value) : element;
 }

@@ -3,11 +3,12 @@ using Ha.InformationBase.Xml.Import;
 
 namespace Ha.InformationBase.ConfigFile.Tables;
 
-/// <summary>Declares the keys of one kind of element. The table drives reading and writing the element in HOCON and in
-/// Pacemaker's XML, importing it, and describing it in reference.conf.</summary>
+/// <summary>Declares the keys of one kind of configuration element, such as a location constraint or a rule. The table
+/// drives reading and writing the element in HOCON and in Pacemaker's XML, importing it, and describing it in
+/// reference.conf.</summary>
 /// <param name="path">The element's key path in the configuration file; uppercase parts are placeholders for
 /// user-chosen names.</param>
-/// <param name="meaning">A one-sentence description for the reference.</param>
+/// <param name="meaning">A one-sentence description for reference.conf.</param>
 internal sealed class ElementTable<T>(string path, string meaning)
 {
     private readonly List<PropertyDefinition> _definitions = [];
@@ -106,9 +107,9 @@ internal sealed class ElementTable<T>(string path, string meaning)
         }
     }
 
-    /// <summary>Converts an element read from XML to its configuration file form.</summary>
-    /// <returns>The element without the values that the file cannot express, and the reason for the first such value
-    /// (empty if there is none).</returns>
+    /// <summary>Converts an element read from XML to its configuration file form, removing the values that the file
+    /// cannot express.</summary>
+    /// <returns>The converted element, and the reason why the first value was rejected (empty if none was).</returns>
     public (T Element, string Problem) Import(T element, string owner, ImportedNames names)
     {
         var problem = _keys.FirstOrDefault(key => key.ImportError.Length > 0 && key.IsSet(element))?.ImportError ?? "";

@@ -4,9 +4,9 @@ using Ha.InformationBase.Xml.Import;
 
 namespace Ha.InformationBase.ConfigFile.Tables;
 
-/// <summary>The value form for the resource or tag that a constraint applies to. The value is required unless the
+/// <summary>Reads and writes the ID of the resource or tag that a constraint applies to. The ID is required unless the
 /// constraint has resource sets.</summary>
-/// <param name="fix">The fix to suggest if both the value and the sets are missing.</param>
+/// <param name="fix">The fix to suggest if both the ID and the sets are missing.</param>
 /// <param name="instead">An alternative key that may be set instead; empty for none.</param>
 internal sealed class TargetForm(string fix, string instead = "") : TextForm
 {
@@ -17,7 +17,7 @@ internal sealed class TargetForm(string fix, string instead = "") : TextForm
     public override string? Read(FileScope body, string name, string owner) => body.Name(name, NameKind.Resource);
 }
 
-/// <summary>The value form for a list of resource or tag IDs, each of which is a child element in XML.</summary>
+/// <summary>Reads and writes a list of resource or tag IDs. In XML, each ID is a child element.</summary>
 /// <param name="child">The name of those child elements.</param>
 internal sealed class MembersForm(string child) : ValueForm<ValueList<string>>
 {
@@ -45,7 +45,7 @@ internal sealed class MembersForm(string child) : ValueForm<ValueList<string>>
     }
 }
 
-/// <summary>The value form for the resource sets of a constraint.</summary>
+/// <summary>Reads and writes the resource sets of a constraint, in HOCON and in CIB XML.</summary>
 internal sealed class SetsForm(ElementTable<ResourceSet> table) : ValueForm<ValueList<ResourceSet>>
 {
     public override ValueKind Kind => ValueKind.List;

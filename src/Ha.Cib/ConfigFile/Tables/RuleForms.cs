@@ -4,7 +4,7 @@ using Ha.InformationBase.Xml.Import;
 
 namespace Ha.InformationBase.ConfigFile.Tables;
 
-/// <summary>The value form for a list of rules. In XML the rules are either direct children or wrapped in another
+/// <summary>Reads and writes a list of rules. In XML the rules are either direct children or wrapped in another
 /// element.</summary>
 /// <param name="child">The name of the XML child: "rule", or the wrapper element.</param>
 /// <param name="single">The configuration file key that takes a single rule instead of a list; empty for none.</param>
@@ -52,7 +52,7 @@ internal sealed class RulesForm(string child, string single = "") : ValueForm<Va
             : (default, "its rule cannot be said");
 }
 
-/// <summary>The value form for a rule's boolean-op. The value is true for "or" and false for "and".</summary>
+/// <summary>Reads and writes a rule's boolean-op. The value is true for "or" and false for "and".</summary>
 internal sealed class BooleanOpForm : ValueForm<bool>
 {
     public override ValueKind Kind => ValueKind.Word;
@@ -83,7 +83,8 @@ internal sealed class BooleanOpForm : ValueForm<bool>
     private static bool IsOr(string? text) => "or".Equals(text, StringComparison.OrdinalIgnoreCase);
 }
 
-/// <summary>The value form for the comparison operator of an attribute expression, which is required in XML.</summary>
+/// <summary>Reads and writes the comparison operator of a node attribute expression, such as eq or lt. In XML the
+/// operator is required.</summary>
 internal sealed class ComparisonForm() : WordForm(All)
 {
     /// <summary>All comparison operators.</summary>
@@ -92,7 +93,7 @@ internal sealed class ComparisonForm() : WordForm(All)
     public override string? Read(CibScope scope, CibElement element, string name) => scope.Required(element, name);
 }
 
-/// <summary>The value form for a duration, which is validated but stored as written.</summary>
+/// <summary>Reads and writes a duration. The text is validated but stored as written.</summary>
 internal sealed class DurationForm : TextForm
 {
     public override ValueKind Kind => ValueKind.Duration;
@@ -110,7 +111,8 @@ internal sealed class DurationForm : TextForm
     }
 }
 
-/// <summary>The value form for a date_spec or duration in a rule: a map from time units to numbers or ranges.</summary>
+/// <summary>Reads and writes the date_spec or duration of a date expression, as a map from time units to numbers or
+/// ranges.</summary>
 /// <param name="child">The XML element that holds the values.</param>
 /// <param name="suffix">The suffix of that element's generated ID.</param>
 /// <param name="units">The allowed units.</param>

@@ -39,7 +39,8 @@ internal static class RuleTables
                 "Where the value comes from",
                 one => one.ValueSource, (one, source) => one with { ValueSource = source }, "literal");
 
-    /// <summary>The keys of a date-spec.</summary>
+    /// <summary>The keys of a date-spec in a date expression. Each is a time unit that takes a number or a range, such
+    /// as hours = "9-16".</summary>
     public static SchemaSection Ranges { get; } = new("date-spec", "Ranges such as hours = \"9-16\"",
     [
         .. ((string[])["seconds", "minutes", "hours", "monthdays", "weekdays", "yeardays", "months", "weeks", "years",

@@ -46,7 +46,7 @@ internal abstract class ValueForm<TValue> : ValueForm
         (value, "");
 }
 
-/// <summary>The value form for an arbitrary string.</summary>
+/// <summary>Reads and writes an arbitrary string, as a HOCON field or an XML attribute. Null means unset.</summary>
 internal class TextForm : ValueForm<string?>
 {
     public override bool IsSet(string? value) => value is not null;
@@ -62,7 +62,7 @@ internal class TextForm : ValueForm<string?>
         output.Text(name, value);
 }
 
-/// <summary>The value form for a required string.</summary>
+/// <summary>Reads and writes a string that must be present. A missing value is reported as an error.</summary>
 /// <param name="fix">The fix to suggest if the value is missing.</param>
 internal sealed class RequiredForm(string fix) : TextForm
 {
@@ -71,7 +71,7 @@ internal sealed class RequiredForm(string fix) : TextForm
     public override string? Read(CibScope scope, CibElement element, string name) => scope.Required(element, name);
 }
 
-/// <summary>The value form for the name of a configured node.</summary>
+/// <summary>Reads and writes a node name. The node must exist in the configuration.</summary>
 internal sealed class NodeForm : TextForm
 {
     public override string? Read(FileScope body, string name, string owner) => body.Name(name, NameKind.Node);
@@ -80,10 +80,10 @@ internal sealed class NodeForm : TextForm
         names.IsNode(value!) ? (value, "") : (null, $"there is no node '{value}'");
 }
 
-/// <summary>The value form for one keyword from a fixed list.</summary>
+/// <summary>Reads and writes a value that must be one keyword from a fixed list.</summary>
 /// <param name="words">The allowed keywords.</param>
-/// <param name="noun">The term for the value in the import error about an unknown keyword; empty if an import accepts
-/// any value.</param>
+/// <param name="noun">What to call the value in the import error for an unknown keyword, such as "action". If empty, an
+/// import accepts any value.</param>
 /// <param name="comparison">How an import compares keywords.</param>
 internal class WordForm(
     ValueList<string> words, string noun = "", StringComparison comparison = StringComparison.OrdinalIgnoreCase)
@@ -101,7 +101,7 @@ internal class WordForm(
         : (null, $"'{value}' is no {noun}");
 }
 
-/// <summary>The value form for a resource role. The legacy names Master and Slave are also accepted.</summary>
+/// <summary>Reads and writes a resource role. The legacy names Master and Slave are also accepted.</summary>
 internal sealed class RoleForm() : WordForm(["Started", "Stopped", "Promoted", "Unpromoted"])
 {
     /// <summary>All role names, including the legacy ones.</summary>
@@ -124,7 +124,7 @@ internal sealed class RoleForm() : WordForm(["Started", "Stopped", "Promoted", "
         Of(value!) is { } role ? (role, "") : (null, $"'{value}' is no role");
 }
 
-/// <summary>The value form for a score, which is validated but stored as written.</summary>
+/// <summary>Reads and writes a score. The text is validated but stored as written.</summary>
 internal sealed class ScoreForm : TextForm
 {
     public override ValueKind Kind => ValueKind.Score;
@@ -137,7 +137,7 @@ internal sealed class ScoreForm : TextForm
         Score.TryParse(value!, out _) ? (value, "") : (null, $"'{value}' is no score");
 }
 
-/// <summary>The value form for a boolean; null means unset.</summary>
+/// <summary>Reads and writes a boolean; null means unset.</summary>
 internal sealed class FlagForm : ValueForm<bool?>
 {
     public override ValueKind Kind => ValueKind.Boolean;

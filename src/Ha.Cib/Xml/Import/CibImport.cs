@@ -63,7 +63,8 @@ public static class CibImport
         return new ImportedCluster(configuration, notes.All, text, problems);
     }
 
-    // Moves the legacy options into the defaults. An explicit default takes precedence over a legacy option.
+    // Moves Pacemaker 1.1 cluster options such as default-resource-stickiness into the resource and operation defaults.
+    // An explicit default takes precedence over such an option.
     private static Configuration WithDefaults(Configuration original) => original with
     {
         ResourceDefaults = Defaults(original, s_resourceDefaults).AddRange(original.ResourceDefaults),
@@ -155,8 +156,8 @@ public static class CibImport
         return tags.ToValueList();
     }
 
-    /// <summary>Converts the fencing levels and renumbers them as the lists of a configuration file are
-    /// numbered.</summary>
+    /// <summary>Converts the fencing levels, dropping those without a known target or device. The rest are renumbered
+    /// consecutively for each target, because a configuration file numbers levels by their list position.</summary>
     internal static ValueList<FencingLevel> LevelsOf(Configuration imported, ImportedNames names, ImportNotes notes)
     {
         var levels = new List<FencingLevel>();

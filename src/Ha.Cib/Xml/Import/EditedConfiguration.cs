@@ -17,9 +17,9 @@ public static class EditedConfiguration
     /// <summary>Returns the configuration after the edit.</summary>
     /// <param name="present">The current configuration.</param>
     /// <param name="edited">The configuration read from the edited XML.</param>
-    /// <param name="placeOf">Takes a section name and the ID of a direct child, and returns the index of the identical
-    /// element in the current section, or null if the element is new or changed. For sections that are compared as a
-    /// whole, the ID is empty and 0 means unchanged.</param>
+    /// <param name="placeOf">Finds out whether an element is unchanged, given its section name and its ID. Returns the
+    /// element's index in the current section, or null if the element is new or changed. To compare a whole section,
+    /// the ID is empty, and 0 means unchanged.</param>
     /// <returns>The new configuration, or null and an error message if the edit is not supported.</returns>
     public static (Configuration? Configuration, string Problem) Of(
         Configuration present, Configuration edited, Func<string, string, int?> placeOf)
@@ -58,9 +58,9 @@ public static class EditedConfiguration
     }
 
     /// <summary>Returns <paramref name="next"/> plus the constraints that cibadmin created in
-    /// <paramref name="present"/>. The user who applies a configuration file does not know about these, such as DRBD's
-    /// constraint against promoting outdated data. A constraint is dropped if the new configuration has the same ID or
-    /// lacks the resource.</summary>
+    /// <paramref name="present"/>. These constraints are not in the user's configuration file but must survive applying
+    /// it; an example is DRBD's constraint against promoting outdated data. A constraint is dropped if the new
+    /// configuration reuses its ID or lacks its resource.</summary>
     public static Configuration WithCibadminConstraints(Configuration present, Configuration next)
     {
         var made = present.Constraints.Where(one => one.Origin.File == Source
@@ -90,7 +90,8 @@ public static class EditedConfiguration
     private static ResourcesAndTemplates ResourcesOf(
         Configuration present, Configuration edited, Func<string, string, int?> placeOf, ImportNotes notes)
     {
-        // In the resources section, templates come before resources, so resource indexes are offset.
+        // The index counts the children of the XML resources section, which lists the templates first. Subtract their
+        // count to get an index into the resources.
         Resource? Old(string id) => placeOf("resources", id) is { } place && place >= present.Templates.Count
             ? present.Resources[place - present.Templates.Count] : null;
         var changed = edited.Resources.Where(one => Old(one.Id) is null).ToValueList();
@@ -122,7 +123,8 @@ public static class EditedConfiguration
 
     private static Resource Marked(Resource one) => one with { Origin = OriginOf(one.Id) };
 
-    // Replaces the source positions, which refer to XML text that is not stored.
+    // Replaces the constraint's source positions with the cibadmin origin. The positions refer to the edited XML, which
+    // is not stored.
     private static Constraint Marked(Constraint one) => one switch
     {
         LocationConstraint location => location with

@@ -2,8 +2,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml.Import;
 
-/// <summary>Maps cluster-glue STONITH plugins ("external/..."), which only the Linux-HA daemon can run, to equivalent
-/// fence agents. Based on the agents' metadata.</summary>
+/// <summary>Maps cluster-glue STONITH plugins ("external/..."), which HaCluster cannot run, to equivalent fence agents.
+/// Based on the agents' metadata.</summary>
 internal static class ImportedDevices
 {
     private const string Glue = "external/";

@@ -272,8 +272,8 @@ internal static class ImportedResources
         return kept.ToValueList();
     }
 
-    // A configuration file has one flat list of settings for each operation, so the meta and instance attribute sets
-    // are merged into it.
+    // Merges an operation's meta and instance attribute sets into its other settings, because a configuration file has
+    // one flat list of settings for each operation. Sets with a rule are dropped with a note.
     private static ValueMap<string> WithBlocks(string owner, OperationDefinition operation, ImportNotes notes)
     {
         var all = operation.Attributes;

@@ -36,8 +36,8 @@ internal static class ImportedValues
 
             if (values.Count > 0)
             {
-                // The reader always puts the default set first, so only the first set can become the default set
-                // without changing the order.
+                // The default set is the one that a configuration file writes without an ID, and the file reader always
+                // puts it first. To keep the order, only the first imported set may become the default set.
                 var isPlain = kept.Count == 0 && set.Rule is null && set.Score == Score.Zero;
                 kept.Add(set with
                 {

@@ -21,10 +21,12 @@ internal static class ChangeRun
     /// <param name="cancel">Canceled by Ctrl-C.</param>
     /// <param name="named">The resources that the command names. Others may stop or move only with --allow or --yes.
     /// Null disables this check, for commands that affect a whole node.</param>
-    /// <param name="check">Returns an error for unknown names, or null.</param>
-    /// <param name="make">Builds the change from the reason and the current time.</param>
-    /// <param name="as">Overrides the invocation settings; null uses those of the command line.</param>
+    /// <param name="check">Returns an error if the command names a resource or node that is not in the CIB; otherwise
+    /// null.</param>
+    /// <param name="make">Builds the change from the --reason text and the current time in Unix seconds.</param>
+    /// <param name="as">Overrides the global options and output streams; null uses those of the command line.</param>
     /// <param name="mustWait">True to wait until the cluster is idle, regardless of the options.</param>
+    /// <returns>The exit code.</returns>
     public static async Task<int> Submit(
         ParseResult parsed, ChangeFlags flags, CancellationToken cancel, IReadOnlyList<string>? named,
         Func<Cib, string?> check, Func<string, long, CibChange> make, Invocation? @as = null, bool mustWait = false)
@@ -108,7 +110,8 @@ internal static class ChangeRun
             call, reply, wants ? Arguments.Duration(parsed.GetValue(flags.Wait)) ?? s_defaultWait : null, cancel);
     }
 
-    // JSON output is a single object printed at the end. Text output reports each step as it completes.
+    // Prints the outcome and, if requested, waits until the cluster is idle. In JSON mode, one object is printed at the
+    // end. In text mode, the commit is reported before the wait begins.
     private static async Task<int> Report(
         Invocation call, ChangeReply reply, TimeSpan? wait, CancellationToken cancel)
     {

@@ -51,8 +51,8 @@ internal static class RestartCommand
             mustWait: !cancel.IsCancellationRequested && !parsed.GetValue(flags.NoWait));
     }
 
-    // Finds the runtime override of target-role, to be restored afterward. Returns an error if the resource is
-    // disabled, since there is then nothing to restart.
+    // Reads the target-role that an earlier command such as ha start set (null if none), so that it can be restored
+    // after the stop. Returns an error if the resource is disabled, since there is then nothing to restart.
     private static string? ReadTargetRole(Cib cib, string resource, out string? before)
     {
         var sets = NameLookup.AllResources(cib.Configuration).First(

@@ -117,7 +117,8 @@ internal static class HistoryCommands
             }
 
             var reason = parsed.GetValue(flags.Reason) is { Length: > 0 } said ? said : $"back to revision {wanted}";
-            // Expect the current revision, so that the rollback cannot silently undo a concurrent change.
+            // Make the change conditional on the current revision, so that the rollback cannot silently undo a
+            // concurrent change.
             var change = new CibChange.SetConfiguration(old.Configuration, old.SourceText, cib.Revision, reason);
             var now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
             var preview = PreviewView.Of(cib, change, now);

@@ -16,8 +16,8 @@ internal static class TestCommand
 {
     private static readonly WorkloadPlan s_default = new() { Host = "" };
 
-    // The first kind is the default. Evaluated on demand, because the command tree is built on every invocation and
-    // only this command needs the agents.
+    // Returns the database types that can be tested; the first is the default. This is a method, not a field, so that
+    // the agents are loaded only when this command runs and not on every start of ha.
     private static WorkloadKind[] Kinds(CommandRoot root) =>
         [.. root.Agents.All.Select(agent => agent.Workload).OfType<WorkloadKind>()];
 
@@ -179,7 +179,10 @@ internal static class TestCommand
         return process.ExitCode;
     }
 
-    /// <summary>The shell command that injects a fault, its delay after the clients start, and how long the clients
-    /// continue afterward.</summary>
+    /// <summary>A fault to inject during the test.</summary>
+    /// <param name="Run">The shell command that causes the fault.</param>
+    /// <param name="After">How long after the clients start the command is run.</param>
+    /// <param name="Then">How long the clients continue after the command exits; null to continue until the test's
+    /// normal end.</param>
     private sealed record FaultInjection(string Run, TimeSpan After, TimeSpan? Then);
 }

@@ -87,8 +87,8 @@ internal static class ReportCommand
         return command;
     }
 
-    // Redacts every line that may contain a secret. The whole line is dropped, because user-defined parameter names are
-    // not known here.
+    // Appends text to a file of the bundle, redacting every line that may contain a secret. The whole line is replaced,
+    // because user-defined parameter names are not known here.
     private static void Add(SortedDictionary<string, StringBuilder> parts, string name, string text)
     {
         if (!parts.TryGetValue(name, out var part))

@@ -14,8 +14,8 @@ namespace Ha.Cli.Commands.Simulation;
 /// outages. It does not touch a real cluster.</summary>
 internal static class RehearseCommand
 {
-    /// <summary>The environment variable that the daemon sets when it starts a simulation. The process then exits when
-    /// stdin closes, so it cannot outlive the daemon, even after a crash.</summary>
+    /// <summary>The environment variable that the daemon sets when it runs <c>ha rehearse</c> as a child process. The
+    /// child then exits when its stdin closes, so it cannot outlive the daemon, even if the daemon crashes.</summary>
     public const string ExitOnEofVariable = "HA_END_WITH_INPUT";
 
     private const int MaxRuns = 1_000_000;

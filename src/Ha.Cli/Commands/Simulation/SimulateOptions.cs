@@ -4,8 +4,8 @@ using Ha.Policy.Scheduling.CrmSimulate;
 
 namespace Ha.Cli.Commands.Simulation;
 
-/// <summary>The options that inject events before a simulation's scheduler run. They have the same names as in
-/// <c>crm_simulate</c>.</summary>
+/// <summary>The <c>ha simulate</c> options that inject events, such as a node failure, before the scheduler runs. They
+/// have the same names as in <c>crm_simulate</c>.</summary>
 internal sealed class SimulateOptions
 {
     private readonly Option<string[]> _nodeUp = Many("--node-up", "-u", "A node joined");
@@ -32,9 +32,9 @@ internal sealed class SimulateOptions
         }
     }
 
-    /// <summary>Adds the injected events to a request, in this order: quorum and tickets, nodes, operation
+    /// <summary>Returns the request with the injected events added, in this order: quorum and tickets, nodes, operation
     /// results.</summary>
-    /// <returns>Null, with an error, if an option is invalid.</returns>
+    /// <returns>Null if an option is invalid; <paramref name="error"/> then holds the message.</returns>
     public SimulationRequest? Read(ParseResult parsed, SimulationRequest request, out string error)
     {
         error = "";

@@ -8,12 +8,14 @@ using Ha.Resources.Agents.BuiltIn;
 namespace Ha.Cli.Commands.Simulation;
 
 /// <summary>The initial state of a simulation, read from Pacemaker CIB XML or a configuration file. A configuration
-/// file yields a first startup: all nodes have joined and no resource has been probed.</summary>
+/// file has no status, so the cluster is assumed to have just started: all nodes have joined and no resource has been
+/// probed.</summary>
 internal sealed record SimulationInput(Cib Cib, IReadOnlyList<Diagnostic> Diagnostics)
 {
     private const int MaxPipedBytes = 256 << 20;
 
-    /// <summary>Reads either format, detected by the first non-blank character. Returns null on failure.</summary>
+    /// <summary>Reads a CIB in XML or a configuration file. A file whose first non-blank character is "&lt;" is treated
+    /// as XML. Returns null on failure.</summary>
     /// <param name="path">The file.</param>
     /// <param name="allow">The environment variables that a configuration file may use.</param>
     /// <param name="diagnostics">Receives the errors in the file's content.</param>

@@ -6,16 +6,16 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Cli.Commands.VirtualRouters;
 
-/// <summary>A hypothetical receiver of captured frames. All its virtual routers are treated as being on the captured
-/// interface.</summary>
+/// <summary>Models a host that receives captured frames, to show whether its virtual routers would accept them. All the
+/// routers are assumed to be on the captured interface.</summary>
 /// <param name="Routers">The host's virtual routers.</param>
 /// <param name="Own">The host's own addresses.</param>
 internal sealed record VrrpReceiver(VirtualRouterSettings[] Routers, VrrpAddress[] Own)
 {
     private const byte AuthenticationHeader = 51;
 
-    /// <summary>Validates a VRRP message under each RFC and under ha's own policy, and writes the verdicts as
-    /// JSON.</summary>
+    /// <summary>Validates a VRRP message by the rules of each VRRP RFC and by the rules that ha itself applies
+    /// ("dual"). Writes as JSON whether each would accept or discard it.</summary>
     public void Write(Utf8JsonWriter json, ReadOnlySpan<byte> message, in FrameParts parts)
     {
         var (ours, verdict) = Judge(message, parts, VrrpPolicy.Dual);

@@ -7,11 +7,11 @@ namespace Ha.Cli.Commands.VirtualRouters;
 /// <summary>Builds a <see cref="VrrpReceiver"/> from a file with a vrrp section.</summary>
 internal static class VrrpReceiverFile
 {
-    /// <summary>Reads the file.</summary>
+    /// <summary>Reads the file and builds the receiver for one host.</summary>
     /// <param name="call">Receives the errors.</param>
     /// <param name="path">A cluster configuration file, or a file with only a vrrp section.</param>
-    /// <param name="name">The member's name; null for the file's only member or, if there are several, this
-    /// host.</param>
+    /// <param name="name">The host's name among the routers' members. If null, the file's only member is used, or this
+    /// host's name if there are several.</param>
     /// <returns>The receiver, or null and an exit code on error.</returns>
     public static (int Code, VrrpReceiver? Receiver) Read(Invocation call, string path, string? name)
     {

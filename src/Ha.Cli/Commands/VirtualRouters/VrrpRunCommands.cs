@@ -104,12 +104,13 @@ internal static class VrrpRunCommands
         return command;
     }
 
-    // No guard process is needed, because the cluster daemon supervises this one. If it is killed, its addresses expire
-    // with their kernel lifetimes.
+    // Runs a cluster-managed virtual router. It needs no guard process, because the cluster daemon supervises it. If
+    // this process is killed, the kernel removes its addresses when their lifetimes expire.
     private static Task<int> RunMember(Invocation call, string host, VrrpPlan plan, string control) =>
         RunUntilSignaled(call, () => new VrrpProcess(host, plan, control, new ConsoleLog(LogLevel.InfoLevel)));
 
-    // Starts a second copy of this executable, which runs the VRRP protocol. This process remains as its guard.
+    // Starts a second copy of this executable, which runs the VRRP protocol. This process stays behind as the guard
+    // that supervises the copy.
     private static int Guard(Invocation call, VrrpPlan plan, string control, ConsoleLog log)
     {
         try
@@ -155,8 +156,9 @@ internal static class VrrpRunCommands
         }
     }
 
-    // Signals are handled until shutdown completes. Ctrl-C reaches both this process and its guard, which then signals
-    // this process again; an unhandled second signal would abort the clean shutdown.
+    // Runs the VRRP process until SIGTERM or SIGINT. The handlers stay registered until the shutdown completes, because
+    // Ctrl-C arrives twice: directly, and again from the guard process. An unhandled second signal would abort the
+    // clean shutdown.
     private static async Task<int> RunUntilSignaled(Invocation call, Func<VrrpProcess> begin)
     {
         var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

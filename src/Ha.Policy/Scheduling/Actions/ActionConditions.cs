@@ -7,8 +7,9 @@ namespace Ha.Policy.Scheduling.Actions;
 /// <summary>Sets an action's optional and runnable flags from the state of its resource, its node and quorum.</summary>
 internal static class ActionConditions
 {
-    /// <summary>Updates the flags each time the action is requested. A request can make an optional action required,
-    /// but not the reverse. Non-recurring actions of an unmanaged resource are always optional.</summary>
+    /// <summary>Updates the action's optional and runnable flags. This runs on every call of <c>ActionTable.Get</c> or
+    /// <c>Add</c> for the action. A call can make an optional action required, but not the reverse. Non-recurring
+    /// actions of an unmanaged resource are always optional.</summary>
     public static void Apply(PolicyRun run, PolicyAction action, bool isOptional)
     {
         if (action.Resource is not { } resource)
@@ -95,8 +96,8 @@ internal static class ActionConditions
                 Block(action, "quorum freeze", Cause.NoQuorumFreeze);
                 break;
             case QuorumPolicy.Freeze:
-                // Leave the flag unchanged: an action that was unrunnable because it had no node stays unrunnable after
-                // it gets one.
+                // Leave IsRunnable unchanged. An action that was unrunnable because it had no node stays unrunnable
+                // after it gets one.
                 break;
             default:
                 action.IsRunnable = true;

@@ -19,7 +19,8 @@ internal static class ActionMeta
         PolicyRun run, PolicyResource resource, string task, int intervalMs) =>
         SettingsOf(run, resource, task, intervalMs).Meta;
 
-    /// <summary>Returns the cache entry for an operation, creating it on first use.</summary>
+    /// <summary>Returns the cached meta attributes and graph data of an operation, computing the meta attributes on
+    /// first use.</summary>
     public static OperationSettings SettingsOf(PolicyRun run, PolicyResource resource, string task, int intervalMs)
     {
         var known = resource.OperationSettings ??= [];
@@ -154,22 +155,22 @@ internal static class ActionMeta
     private static string Number(long number) => number.ToString(CultureInfo.InvariantCulture);
 }
 
-/// <summary>The cached values for one operation of a resource.</summary>
+/// <summary>The data that all actions for one operation of a resource share, cached for one scheduler run.</summary>
 internal sealed class OperationSettings(string task, int intervalMs, SortedDictionary<string, string> meta)
 {
     public string Task { get; } = task;
 
     public int IntervalMs { get; } = intervalMs;
 
-    /// <summary>The configured meta attributes.</summary>
+    /// <summary>The operation's configured meta attributes, such as timeout, sorted by name.</summary>
     public SortedDictionary<string, string> Meta { get; } = meta;
 
-    /// <summary>The parameter map that <see cref="Attributes"/> was built from, compared by reference to validate the
-    /// cache.</summary>
+    /// <summary>The resource parameters that <see cref="Attributes"/> was built from. The cached attributes are valid
+    /// only for an action that has this same object.</summary>
     public object? Parameters { get; set; }
 
-    /// <summary>The graph attributes that all actions of this operation share, sorted by name; null until first used.
-    /// Maintained by <see cref="GraphAttributes"/>.</summary>
+    /// <summary>The parameters and meta attributes that all actions of this operation pass to the agent, sorted by
+    /// name; null until first used. Maintained by <see cref="GraphAttributes"/>.</summary>
     public List<KeyValuePair<string, string>>? Attributes { get; set; }
 
     /// <summary>The cached graph XML for this operation's probes; null until the first probe is written.</summary>

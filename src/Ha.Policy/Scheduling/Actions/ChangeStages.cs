@@ -40,7 +40,8 @@ internal static class ChangeStages
         }
     }
 
-    /// <summary>Runs the checks that had to wait until resources were assigned to nodes.</summary>
+    /// <summary>Checks for changed parameters that depend on placement, such as the address of a bundle's connection.
+    /// Must run after resources are assigned to nodes.</summary>
     public static void CheckDeferred(PolicyRun run)
     {
         foreach (var (resource, node, entry) in run.DeferredChecks)

@@ -80,7 +80,8 @@ internal static class CloneConstraints
         }
     }
 
-    /// <summary>Orders the clone's phases: demote all, stop all, start all, promote all.</summary>
+    /// <summary>Orders the phases of a promotable clone or bundle: all demotions come first, then stops, then starts,
+    /// then promotions.</summary>
     public static void AddRestarts(PolicyRun run, PolicyResource clone)
     {
         InternalConstraints.Order(run, clone, Tasks.Stopped, clone, Tasks.Start, OrderKind.Ordered);

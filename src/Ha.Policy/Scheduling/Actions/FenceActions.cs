@@ -3,11 +3,12 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Creates the actions that fence devices perform on nodes: reboot, off and on.</summary>
+/// <summary>Creates or finds the single action that reboots, powers off or unfences a node, and computes its
+/// priority-fencing-delay. <see cref="FencingActions"/> decides which nodes are fenced.</summary>
 internal static class FenceActions
 {
-    /// <summary>Returns the fencing action of the given kind for a node, creating it if needed. The action becomes
-    /// required only if the node can be fenced.</summary>
+    /// <summary>Returns the fencing action for a node, creating it if needed. The kind is reboot, off or on; null means
+    /// the cluster's fencing-action. The action becomes required only if the node can be fenced.</summary>
     public static PolicyAction Get(PolicyRun run, PolicyNode node, string? kind, bool isOptional, string? reason)
     {
         kind ??= run.Options.FencingAction;
@@ -38,8 +39,9 @@ internal static class FenceActions
         return action;
     }
 
-    /// <summary>Sets the delay, in seconds, for fencing the node with the highest total resource priority, so that this
-    /// node wins a fencing race in a split brain. Source: Pacemaker Explained, priority-fencing-delay.</summary>
+    /// <summary>Sets a fencing action's priority-fencing-delay in seconds. Only fencing of the node with the highest
+    /// total resource priority is delayed, so that this node wins a fencing race in a split brain. Source: Pacemaker
+    /// Explained, priority-fencing-delay.</summary>
     public static void AddPriorityDelay(PolicyRun run, PolicyAction fencing, PolicyNode target)
     {
         if (run.Options.PriorityFencingDelayMs > 0)

@@ -2,7 +2,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Schedules the fencing and shutdown of nodes, and orders other actions around them.</summary>
+/// <summary>Decides which nodes the plan fences or shuts down, and orders other actions around that.
+/// <see cref="FenceActions"/> creates the individual fencing actions.</summary>
 internal static class FencingActions
 {
     public static void Schedule(PolicyRun run)

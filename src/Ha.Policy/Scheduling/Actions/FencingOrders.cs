@@ -76,7 +76,8 @@ internal static class FencingOrders
         }
     }
 
-    // Instances of an anonymous clone share their probe results. Members of a cloned group do not.
+    // True if the resource's state on the node is known. Instances of an anonymous clone share their probe results, but
+    // members of a cloned group do not.
     private static bool IsKnown(PolicyResource resource, PolicyNode node) =>
         resource.KnownOn?.Has(node) == true
         || (resource.Parent is { Kind: ResourceKind.Clone, IsGloballyUnique: false } clone

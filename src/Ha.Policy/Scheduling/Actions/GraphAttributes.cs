@@ -9,8 +9,8 @@ namespace Ha.Policy.Scheduling.Actions;
 /// graph.</summary>
 internal static class GraphAttributes
 {
-    /// <summary>Replaces the contents of <paramref name="attributes"/> with the names and values of the action's
-    /// attributes element.</summary>
+    /// <summary>Replaces the contents of <paramref name="attributes"/> with the action's parameters and its
+    /// <c>CRM_meta_</c> attributes.</summary>
     public static void Fill(PolicyRun run, PolicyAction action, AttributeBuffer attributes)
     {
         attributes.Clear();
@@ -97,7 +97,7 @@ internal static class GraphAttributes
         }
     }
 
-    // Adds the node that runs the action and the settings of the enclosing clones.
+    // Adds the meta attributes that describe the action's node, the resource's container and its enclosing clones.
     private static void AddResource(
         PolicyAction action, PolicyResource resource, AttributeBuffer attributes)
     {

@@ -4,9 +4,9 @@ using System.Text;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Computes the MD5 hashes used as parameter digests. The framework's MD5 is not used because it loads the
-/// cryptography library, which takes a fifth of the time needed to plan a small cluster, and it refuses MD5 on hosts in
-/// FIPS mode.</summary>
+/// <summary>Computes the MD5 hashes used as parameter digests. It replaces .NET's MD5 for two reasons. Loading the
+/// cryptography library takes a fifth of the time needed to plan a small cluster, and that library refuses MD5 on hosts
+/// in FIPS mode.</summary>
 /// <remarks>Source: RFC 1321.</remarks>
 internal static class Md5Text
 {

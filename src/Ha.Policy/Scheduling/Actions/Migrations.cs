@@ -3,8 +3,8 @@ using Ha.Policy.Scheduling.Model;
 namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>Creates the actions for a live migration: migrate_to on the source, migrate_from on the target, then a stop
-/// on the source. The start on the target is a pseudo-action. If an ordering prevents the migration, the ordering flags
-/// turn it into a real stop and start.</summary>
+/// on the source. The start on the target is a pseudo-action. If an ordering prevents the migration, the resource is
+/// stopped and started normally instead.</summary>
 internal static class Migrations
 {
     public static bool CanMigrate(PolicyResource resource, PolicyNode? current) =>

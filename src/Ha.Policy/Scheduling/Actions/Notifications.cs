@@ -2,8 +2,9 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Creates the pseudo-actions before and after a clone's operations, between which its instances are notified.
-/// Source: Pacemaker Administration, "Clone resource agent requirements".</summary>
+/// <summary>Creates the pseudo-actions for clone notifications. They mark the beginning and end of the pre and post
+/// notifications around each start, stop, promote and demote of a clone. Source: Pacemaker Administration, "Clone
+/// resource agent requirements".</summary>
 internal static class Notifications
 {
     public static void AddStartAndStop(
@@ -121,8 +122,9 @@ internal static class Notifications
     public static string Key(PolicyResource resource, string type, string operation) =>
         string.Concat(resource.Id, "_", type, "_notify_") + operation + "_0";
 
-    /// <summary>Notifies a clone's instances, right after the fencing, that it stopped one of them. Other resources may
-    /// need this notification to be handled before they can stop.</summary>
+    /// <summary>Schedules a post-stop notification for an instance that was stopped by fencing its node. The other
+    /// instances receive it right after the fencing, because other resources may be unable to stop until it is
+    /// handled.</summary>
     public static void AddAfterFencing(
         PolicyRun run, PolicyResource resource, PolicyAction stop, PolicyAction fencing)
     {

@@ -7,8 +7,8 @@ namespace Ha.Policy.Scheduling.Actions;
 /// stopping, being promoted and so on.</summary>
 internal static class NotifyVariables
 {
-    /// <summary>Lists the instances by their current role and, if <paramref name="withActions"/> is set, by their
-    /// scheduled actions.</summary>
+    /// <summary>Adds each instance to the notification's list for its current role. If <paramref name="withActions"/>
+    /// is set, also adds it to the lists of instances that will start, stop, be promoted or be demoted.</summary>
     public static void Collect(PolicyResource resource, NotifyData notice, bool withActions)
     {
         if (resource.Children.Count > 0)
@@ -60,8 +60,8 @@ internal static class NotifyVariables
             _ => null,
         };
 
-    /// <summary>Builds the variables, and makes the notification required if any instance performs its
-    /// operation.</summary>
+    /// <summary>Builds the notification's variables. Also makes the notification required if any instance performs the
+    /// operation that it reports.</summary>
     public static void Add(PolicyRun run, PolicyResource clone, NotifyData notice)
     {
         Add(notice, "stop", notice.Stopping);

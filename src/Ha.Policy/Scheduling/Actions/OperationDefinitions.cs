@@ -64,7 +64,7 @@ internal static class OperationDefinitions
     public static bool IsEnabled(OperationDefinition operation) =>
         BooleanText.Parse(operation.Attributes.GetValueOrDefault("enabled"), otherwise: true);
 
-    /// <summary>Returns the operation's configured role. Unknown means that none is set, which for a monitor covers any
+    /// <summary>Returns the operation's configured role; Unknown if none is set. A monitor without a role covers every
     /// active role except Promoted.</summary>
     public static Role RoleOf(OperationDefinition operation) =>
         ValueText.RoleOf(operation.Attributes.GetValueOrDefault("role"));

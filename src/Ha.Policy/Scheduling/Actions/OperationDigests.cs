@@ -13,7 +13,8 @@ internal enum DigestResult
     /// <summary>The history entry has no digest.</summary>
     Unknown,
 
-    /// <summary>The parameters differ, but a reload or rescheduling may be enough.</summary>
+    /// <summary>The parameters differ. A reload, or rescheduling a recurring operation, may be enough to apply
+    /// them.</summary>
     Different,
 
     /// <summary>A parameter differs that cannot be changed without a restart.</summary>
@@ -31,7 +32,8 @@ internal static class OperationDigests
     /// <param name="resource">The resource.</param>
     /// <param name="entry">The history entry.</param>
     /// <param name="node">The node where the operation ran.</param>
-    /// <param name="trustsMasked">True to treat secrets that are masked in this CIB as unchanged.</param>
+    /// <param name="trustsMasked">True to ignore differences in secret parameters, whose values are masked in a
+    /// sanitized CIB.</param>
     public static DigestResult Compare(
         PolicyRun run, PolicyResource resource, HistoryEntry entry, PolicyNode node, bool trustsMasked = true)
     {
@@ -67,8 +69,8 @@ internal static class OperationDigests
     public static string Of(PolicyRun run, PolicyResource resource, string task, int intervalMs, PolicyNode? node) =>
         ParameterDigests.Of(All(run, resource, task, intervalMs, node, out _));
 
-    /// <summary>Returns the task whose parameters are used for the digest. Probes, migrate_from and promote use those
-    /// of start.</summary>
+    /// <summary>Returns the name of the operation whose parameters go into this operation's digest: start for probes,
+    /// migrate_from and promote, otherwise the operation itself.</summary>
     public static string TaskOfParameters(string task, int intervalMs) =>
         (task == Tasks.Monitor && intervalMs == 0) || task is Tasks.MigrateFrom or Tasks.Promote ? Tasks.Start : task;
 

@@ -66,8 +66,9 @@ internal static class PrimitiveActions
         }
     }
 
-    // Treats an instance's pending start or promote, if it is still wanted, as not done yet. The action then appears in
-    // the graph with all the clone's orderings and notifications, so other actions wait for it.
+    // If an instance's start or promote is in progress and still wanted, resets its role to the one before that action.
+    // The action then appears in the graph with all the clone's orderings and notifications, so other actions wait for
+    // it.
     private static void KeepPendingAction(PolicyResource resource)
     {
         if (resource is { IsPromotePending: true, NextRole: Role.Promoted } && resource.AssignedTo is { } promotedOn

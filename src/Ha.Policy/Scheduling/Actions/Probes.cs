@@ -76,7 +76,8 @@ internal static class Probes
         return isAny;
     }
 
-    // Instances of an anonymous clone are interchangeable, so one probe per node covers all of them.
+    // Chooses the instance of an anonymous clone to probe on a node. The instances are interchangeable, so one probe
+    // per node covers all of them.
     private static PolicyResource InstanceFor(PolicyResource clone, PolicyNode node)
     {
         foreach (var instance in clone.Children)
@@ -208,7 +209,8 @@ internal static class Probes
         return false;
     }
 
-    // An approximation, because the container's actions have not been created yet.
+    // True if the container is expected to stop in this plan. This is an estimate, because the container's actions have
+    // not been created yet.
     private static bool WillStop(PolicyResource container) =>
         container.HasFailed || container.NextRole == Role.Stopped
         || (container.AssignedTo is { } host && !container.ActiveOn.Contains(host));
@@ -230,7 +232,8 @@ internal static class Probes
 
         ActionTable.Order(run, resource, null, probe, startsAs, startsAs.Key(Tasks.Start), null, kind);
 
-        // Any reload action has been created by this point.
+        // Order a reload after the probe too. Reload actions are created in an earlier stage, so any reload already
+        // exists.
         var reload = startsAs.Key(Tasks.ReloadAgent);
         if (startsAs.Actions.WithKey(reload) is not null)
         {

@@ -136,7 +136,8 @@ internal static class RecurringActions
         }
     }
 
-    /// <summary>Cancels a recurring action by turning the action with its key into a cancel action.</summary>
+    /// <summary>Schedules the cancellation of a recurring operation. The cancel action has the same key as the
+    /// operation, and replaces any action with that key on the node.</summary>
     public static PolicyAction Cancel(
         PolicyRun run, PolicyResource resource, string task, int intervalMs, PolicyNode node)
     {

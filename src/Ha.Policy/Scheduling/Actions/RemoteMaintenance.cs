@@ -2,8 +2,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 
-/// <summary>Schedules one pseudo-action that records in the status of all remote and guest nodes whether they are in
-/// maintenance mode. These nodes do not store that state themselves.</summary>
+/// <summary>Schedules a pseudo-action that records in the CIB's status which remote and guest nodes are in maintenance
+/// mode. These nodes cannot record that themselves.</summary>
 internal static class RemoteMaintenance
 {
     /// <summary>Adds the pseudo-action if any node's recorded maintenance state is out of date. Applies only to

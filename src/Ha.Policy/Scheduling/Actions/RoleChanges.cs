@@ -6,9 +6,9 @@ namespace Ha.Policy.Scheduling.Actions;
 /// another.</summary>
 internal static class RoleChanges
 {
-    /// <summary>Creates the actions that stop the resource on its current node and restore its role on its assigned
-    /// node. Unless a restart is already known to be needed, they are optional and become required only through an
-    /// ordering.</summary>
+    /// <summary>Creates the actions that stop the resource on its current node and bring it back to its current role on
+    /// its assigned node. The actions are optional unless the caller requires a stop or promotion; an ordering can make
+    /// them required later.</summary>
     public static void Restart(
         PolicyRun run, PolicyResource resource, PolicyNode? current, bool mustStop, bool mustPromote)
     {
@@ -197,8 +197,8 @@ internal static class RoleChanges
         }
     }
 
-    // With multiple-active=stop_unexpected, the resource is left running on its assigned node while it is stopped on
-    // the others.
+    // True if this is the node where a resource with multiple-active=stop_unexpected keeps running while it is stopped
+    // on the others.
     private static bool IsExpected(PolicyResource resource, PolicyNode node) =>
         resource is { IsActiveUnexpectedly: true, IsRestarting: true } && resource.NextRole > Role.Stopped
         && resource.AssignedTo == node;

@@ -14,8 +14,8 @@ internal static class Unfencing
     public static bool IsUnfenced(PolicyNode node) =>
         node.Attribute(UnfencedAttribute) is { Length: > 0 } since && since != "0";
 
-    /// <summary>Orders an action after the unfencing of its node if the resource needs that, and requires the unfencing
-    /// if the node has never been unfenced.</summary>
+    /// <summary>Orders an action after the unfencing of its node, if the resource requires unfencing or is a fence
+    /// device. Makes the unfencing required if the node has never been unfenced.</summary>
     public static void Order(
         PolicyRun run, PolicyResource resource, PolicyNode node, PolicyAction action, OrderKind kind)
     {

@@ -11,7 +11,8 @@ public sealed record SimulationRequest
     /// <summary>The Unix time in seconds to use as the current time.</summary>
     public required long Now { get; init; }
 
-    /// <summary>A message that names the source of the time; empty for none.</summary>
+    /// <summary>A message that says where <see cref="Now"/> came from, such as the CIB's execution-date; empty to print
+    /// none.</summary>
     public string TimeRemark { get; init; } = "";
 
     /// <summary>Messages to print before all other output.</summary>
@@ -20,7 +21,8 @@ public sealed record SimulationRequest
     /// <summary>The events to inject into the CIB before planning.</summary>
     public ValueList<SimulationEvent> Events { get; init; }
 
-    /// <summary>Operation results that replace the expected ones during the simulated execution.</summary>
+    /// <summary>The operation results to inject during the simulated execution, in place of the expected exit
+    /// codes.</summary>
     public ValueList<SimulationEvent.OperationResult> Failures { get; init; }
 
     /// <summary>True to produce the graph in Graphviz DOT format.</summary>
@@ -42,8 +44,8 @@ public sealed record SimulationRequest
     /// <summary>True to simulate the execution of the graph.</summary>
     public bool WithExecution { get; init; } = true;
 
-    /// <summary>True to also record in <see cref="SimulationResult.After"/> the effects that <c>crm_simulate</c> omits:
-    /// cleared failures, deleted history, shutdowns and unfencing. The text output is unaffected.</summary>
+    /// <summary>True if <see cref="SimulationResult.After"/> should also include the effects that <c>crm_simulate</c>
+    /// leaves out: cleared failures, deleted history, shutdowns and unfencing. The text output is unaffected.</summary>
     public bool AppliesAll { get; init; }
 
     /// <summary>True if the CIB comes from a running cluster and must first be translated into Pacemaker's
@@ -63,7 +65,8 @@ public sealed record SimulationResult
     /// <summary>The text output: current status, transition summary, simulated execution and revised status.</summary>
     public required string Summary { get; init; }
 
-    /// <summary>The transition graph as XML; empty if it was not requested or was written elsewhere.</summary>
+    /// <summary>The transition graph as XML; empty if it was not requested or was written to
+    /// <see cref="SimulationRequest.GraphTo"/>.</summary>
     public required string Graph { get; init; }
 
     /// <summary>The scores, one per line; empty if they were not requested.</summary>

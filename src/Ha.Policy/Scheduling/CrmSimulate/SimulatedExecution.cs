@@ -35,7 +35,8 @@ internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> s
             _members.Add(synapse.Action);
         }
 
-        // Make repeated passes over the synapses. A confirmed action can make later ones ready within the same pass.
+        // Make repeated passes over the actions that have not run. An action that succeeds can make later ones ready
+        // within the same pass.
         var open = synapses.ToList();
         var hasFired = true;
         while (open.Count > 0 && hasFired)
@@ -200,7 +201,8 @@ internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> s
         return youngest;
     }
 
-    // Records the parameter digest so that the next plan can compare against it.
+    // Returns the parameter digest to store in the operation history, so that the next plan can detect changed
+    // parameters.
     private string DigestOf(PolicyAction action, PolicyResource resource) => OperationDigests.Of(
         run, resource, OperationDigests.TaskOfParameters(action.Task, action.IntervalMs), action.IntervalMs,
         action.Node);

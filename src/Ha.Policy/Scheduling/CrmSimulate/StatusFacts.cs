@@ -149,9 +149,9 @@ internal static class StatusFacts
         ValueText.RoleOf(clone.Meta.GetValueOrDefault("target-role")
             ?? (clone.Children.Count > 0 ? clone.Children[0].Meta.GetValueOrDefault("target-role") : null));
 
-    /// <summary>Returns true if the resource is listed. A removed resource is listed only while it is active. A parent
-    /// is hidden if its children are active but it has no active node itself, as with unmanaged children on offline
-    /// nodes.</summary>
+    /// <summary>Returns true if the status output lists the resource. A removed resource is listed only while it is
+    /// active. A group or clone is omitted if it has active children but no active node of its own, which happens with
+    /// unmanaged children on offline nodes.</summary>
     public static bool IsShown(PolicyResource resource)
     {
         if (resource.IsRemoved && !IsActive(resource, all: true))
@@ -235,8 +235,8 @@ internal static class StatusFacts
     public static string PrintedId(PolicyResource resource) =>
         resource.IsGloballyUnique ? resource.Id : resource.Source.Id;
 
-    /// <summary>Returns the result text of a masked probe failure (see <see cref="IsMaskedProbe"/>); null if there is
-    /// none.</summary>
+    /// <summary>Returns text such as "Not installed" if the resource's probe failed in a way that counts as not running
+    /// (see <see cref="IsMaskedProbe"/>); otherwise null.</summary>
     public static string? FailedProbe(PolicyRun run, PolicyResource resource, PolicyNode? node)
     {
         foreach (var failure in run.Failures)

@@ -28,8 +28,8 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
                 ? $"{resource.Id} has no node"
                 : "something that comes before it cannot be done");
 
-    /// <summary>Returns what a runnable action waits for in the graph. Holds come first, then fencing, the resource's
-    /// probes, other resources, and its own earlier actions.</summary>
+    /// <summary>Returns what a runnable action waits for, in this order: holds, fencing, the resource's own probes,
+    /// actions of other resources, and the resource's other actions.</summary>
     public List<Why> Of(PolicyAction action)
     {
         var waits = new List<(int Rank, int Id, Why Why)>();
@@ -55,8 +55,8 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
         return result;
     }
 
-    /// <summary>Returns, in parentheses, the constraint or group that orders two actions; empty if there is
-    /// none.</summary>
+    /// <summary>Returns the name of the constraint or group that orders two actions, in parentheses for appending to a
+    /// message, and its place in the configuration. The text is empty if there is none.</summary>
     public (string Text, Origin Origin) Relation(PolicyAction first, PolicyAction then)
     {
         if (first.Resource is not { } before || then.Resource is not { } after)
@@ -210,8 +210,8 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
         return new Why(Cause.PartnerCannotStart, $"it goes with {id}, which cannot be there");
     }
 
-    // An ordering on a group or clone also applies to its members and instances, although they have no ordering of
-    // their own.
+    // Returns what blocks the enclosing group or clone; null if nothing does. An ordering on a group or clone also
+    // blocks its members and instances, although they have no ordering of their own.
     private Why? OfCollective(PolicyAction action)
     {
         for (var whole = action.Resource?.Parent; whole is not null; whole = whole.Parent)
@@ -441,7 +441,8 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
         return false;
     }
 
-    // Sorts the orderings so that the result does not depend on the order of the constraints.
+    // Sorts an action's orderings, so that the reported cause does not depend on the order of the constraints in the
+    // configuration.
     private static IEnumerable<PolicyLink> InOrder(LinkList links) => links.AsSpan().ToArray()
         .OrderBy(link => link.Action.Is(Tasks.Monitor) ? 1 : 0)
         .ThenBy(link => link.Action.Key, StringComparer.Ordinal)

@@ -17,7 +17,8 @@ internal static class FailureTexts
         + (entry.Status == OperationStatus.Timeout ? " timed out" : $" failed with exit code {entry.ExitCode}")
         + ExitReasonSuffix(entry);
 
-    /// <summary>Describes a hard failure, which would recur on this node or, for exit code 6, on every node.</summary>
+    /// <summary>Returns the cause code and message for a hard failure, one that would recur on this node or, for exit
+    /// code 6, on every node.</summary>
     /// <param name="entry">The failed operation.</param>
     /// <param name="isBuiltIn">True if the agent is built into the daemon and so cannot be missing.</param>
     public static (string Code, string Text) Ban(HistoryEntry entry, bool isBuiltIn)
@@ -25,8 +26,8 @@ internal static class FailureTexts
         var said = ExitReasonSuffix(entry);
         return (entry.Status, entry.ExitCode) switch
         {
-            // The exit reason names what is missing. A missing secret is detected before the agent is called, and its
-            // reason starts with "parameter".
+            // The agent is present, but the host lacks something that the exit reason names. Either the agent is built
+            // in, or a secret is missing, which gives a reason that starts with "parameter".
             (OperationStatus.NotInstalled, _) when said.Length > 0
                 && (isBuiltIn || entry.ExitReason.StartsWith("parameter ", StringComparison.Ordinal)) =>
                 (Cause.HostUnfit, $"it cannot run there{said}"),

@@ -28,7 +28,7 @@ internal static class NodeCauses
         };
     }
 
-    /// <summary>Returns why a node cannot run resources. The code is empty if it can.</summary>
+    /// <summary>Returns why a node cannot run resources. The result has an empty cause code if it can.</summary>
     public static Why Of(PolicyRun run, PolicyNode node) =>
         node.IsUnclean || node.IsToBeFenced ? new Why(Cause.NodeUnclean, Unclean(run, node))
         : node.IsPending ? new Why(Cause.NodePending, "its program has not joined yet")

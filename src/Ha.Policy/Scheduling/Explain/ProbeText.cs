@@ -8,8 +8,8 @@ namespace Ha.Policy.Scheduling.Explain;
 /// At cluster startup most of the graph is probes, so the text is built once and reused.</summary>
 /// <param name="Parameters">The parameters that the text was built from.</param>
 /// <param name="Meta">The meta attributes that the text was built from.</param>
-/// <param name="Head">The text before the node attributes.</param>
-/// <param name="Tail">The text after the node attributes.</param>
+/// <param name="Head">The XML before the node's name and ID.</param>
+/// <param name="Tail">The XML after the node's name and ID.</param>
 internal sealed record ProbeText(object Parameters, NameTable? Meta, string Head, string Tail)
 {
     private const string OnNode = "CRM_meta_on_node";
@@ -50,8 +50,8 @@ internal sealed record ProbeText(object Parameters, NameTable? Meta, string Head
         }
     }
 
-    // Returns null if the action is not a probe, or if its XML may differ between nodes in more than the node's name
-    // and ID.
+    // Returns the cache entry that stores this probe's XML. Returns null if the action is not a probe, or if its XML
+    // may differ between nodes in more than the node's name and ID.
     private static OperationSettings? SettingsOf(PolicyRun run, PolicyAction action)
     {
         if (action is not { IsPseudo: false, IntervalMs: 0, Extra: null, Downed: null, Node.IsRemoteKind: false }

@@ -22,8 +22,8 @@ internal static class PromotionCauses
         : Of(run, resource) is { Code.Length: > 0 } why ? why
         : new Why(Cause.PromotedMax, "another instance is promoted instead");
 
-    /// <summary>Returns why an instance is not promoted. The code is empty if it is promoted, or if enough other
-    /// instances are.</summary>
+    /// <summary>Returns why an instance is not promoted. The cause code is empty if it is promoted, or if promoted-max
+    /// other instances are.</summary>
     public static Why Of(PolicyRun run, PolicyResource resource)
     {
         var instance = ColocationScores.PromotableOf(resource);

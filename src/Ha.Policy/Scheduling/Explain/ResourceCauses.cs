@@ -11,9 +11,10 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
 {
     private const int FewNodes = 3;
 
-    /// <summary>Returns the main cause of a resource not running as configured. The code is empty if it is.</summary>
+    /// <summary>Returns the main reason why a resource is not running as configured. The cause code is empty if nothing
+    /// is wrong.</summary>
     /// <param name="resource">A primitive.</param>
-    /// <param name="reasons">The resource's reasons, including those that concern nodes.</param>
+    /// <param name="reasons">The resource's score contributions, including those that come from node states.</param>
     public Why Main(PolicyResource resource, List<Reason> reasons)
     {
         if (BusyOrUnmanaged(resource) is { } off)
@@ -223,8 +224,8 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
                 : new Why(Cause.NodeOffline, "no node is available");
     }
 
-    // Drops the bans on nodes that the configuration excludes anyway, unless no other bans remain. The useful cause is
-    // what keeps the resource off the other nodes.
+    // Drops the bans for nodes where the configuration never allows the resource, because the user needs to see what
+    // keeps it off the other nodes. Returns all bans if none would remain.
     private static List<Reason> RelevantBans(List<Reason> bans)
     {
         var unwanted = bans
@@ -235,7 +236,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         return others.Count > 0 ? others : bans;
     }
 
-    // Lists the nodes that have the same ban, as text.
+    // Formats the names of the nodes that have the same ban, such as "n1 and n2".
     private string NodesWithSameBan(List<Reason> bans, Reason best)
     {
         var names = bans
@@ -266,7 +267,8 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         _ => 5,
     };
 
-    // For an assigned resource, returns what its next action waits for or, failing that, the reason for that action.
+    // Returns what an assigned resource's next action waits for or, if it waits for nothing notable, why that action is
+    // planned.
     private Why OfAssigned(PolicyResource resource, List<Reason> reasons)
     {
         var start = Step(resource, Tasks.Start);

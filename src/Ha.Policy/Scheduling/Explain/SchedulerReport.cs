@@ -30,7 +30,7 @@ internal sealed class SchedulerReport
         _promotion = ByResource(run.PromotionReasons!);
     }
 
-    /// <summary>The nodes, in the run's order.</summary>
+    /// <summary>The state of each node, sorted by node name.</summary>
     public ValueList<NodePlan> Nodes => _run.Nodes.Select(node => NodeCauses.PlanOf(_run, node)).ToValueList();
 
     /// <summary>All primitives, including clone instances and group members, in configuration order, followed by
@@ -41,10 +41,10 @@ internal sealed class SchedulerReport
         .Select(each => each.Plan)
         .ToValueList();
 
-    /// <summary>Creates a report for a finished run that recorded reasons.</summary>
+    /// <summary>Creates a report for a finished scheduler run that recorded reasons.</summary>
     /// <param name="run">The scheduler run.</param>
-    /// <param name="hold">Returns why an action is held apart from the graph's ordering, with an empty code if it is
-    /// not. Null if no actions are held.</param>
+    /// <param name="hold">Returns why an action must wait although its orderings are met, or an empty cause code if it
+    /// need not. Null if no action has such a hold.</param>
     public static SchedulerReport Read(PolicyRun run, Func<PolicyAction, Why>? hold = null)
     {
         Must.Hold(run is { Reasons: not null, PromotionReasons: not null });

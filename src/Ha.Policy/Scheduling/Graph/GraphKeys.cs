@@ -3,8 +3,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Graph;
 
-/// <summary>Builds the action keys and resource IDs that agents see. An anonymous clone instance has no instance number
-/// in them once any node has history for it.</summary>
+/// <summary>Builds the action keys and resource IDs that are passed to agents. For an anonymous clone instance they
+/// omit the instance number, as soon as any node has operation history for that instance.</summary>
 internal static class GraphKeys
 {
     public static string OperationKey(PolicyAction action)
@@ -32,7 +32,8 @@ internal static class GraphKeys
     public static string PrimitiveId(PolicyResource resource) =>
         resource.IsGloballyUnique ? resource.Id : resource.Source.Id;
 
-    /// <summary>Returns the ID with the instance number, using the one from the history if it has a number.</summary>
+    /// <summary>Returns an instance's ID including its instance number. If the operation history recorded the ID with a
+    /// number, returns that recorded ID.</summary>
     public static string LongId(PolicyResource resource) =>
         resource.IsHistoryFound && resource.HistoryId != PrimitiveId(resource) ? resource.HistoryId : resource.Id;
 

@@ -7,7 +7,7 @@ namespace Ha.Policy.Scheduling.Graph;
 /// from the cases in <see cref="HostOrders"/>.</summary>
 internal static class GraphLoops
 {
-    // Exceeds the number of cycles in any workable configuration.
+    // Limits how many cycles are broken. Any workable configuration has far fewer.
     private const int MaxCycles = 1000;
 
     public static void Break(List<Synapse> synapses)
@@ -44,8 +44,8 @@ internal static class GraphLoops
         }
     }
 
-    // Runs a topological sort. Returns each action's synapse index (by action ID) and each synapse's number of inputs
-    // that can never finish; null if the graph has no cycle.
+    // Detects cycles with a topological sort; returns null if there are none. Places maps each action ID to its index
+    // in the synapse list. Counts gives, for each synapse, the number of inputs that can never finish.
     private static (int[] Places, int[] Counts)? Waiting(List<Synapse> synapses)
     {
         var places = new int[synapses.Count == 0 ? 0 : synapses.Max(synapse => synapse.Action.Id) + 1];
@@ -156,15 +156,16 @@ internal static class GraphLoops
             OrderKind.Ordered | OrderKind.Serialize => 1,
             OrderKind.Ordered when !action.IsPseudo && !input.IsPseudo => 2,
             OrderKind.Ordered => 3,
-            // Weight 4 covers: a stop in a guest that waits for the guest's fencing, a wait for free capacity, the
-            // cancellation of a monitor, and one input of a minimum-count ordering that has enough other inputs.
+            // These orderings are equally important: an action that waits for the fencing of a guest node, a wait for
+            // free capacity, the cancellation of a monitor, and a spare input of a clone-min or require-all=false
+            // ordering.
             OrderKind.GuestAllowed or (OrderKind.GuestAllowed | OrderKind.Ordered) => 4,
             OrderKind.IfOnSameNodeOrTarget => 4,
             _ when action.Is(Tasks.Cancel) => 4,
             _ when (kind & OrderKind.MinRunnable) != 0 && action.RunnableBefore > action.RequiredRunnableBefore => 4,
             // Unfencing is ordered after the stops on the node.
             _ when action.Is(Tasks.Fence) && (kind & OrderKind.IfOnSameNode) != 0 => 5,
-            // An input of a minimum-count ordering that has no spare inputs.
+            // An input of a clone-min or require-all=false ordering that is needed to reach the minimum count.
             _ when (kind & OrderKind.MinRunnable) != 0 => 6,
             _ => int.MaxValue,
         };

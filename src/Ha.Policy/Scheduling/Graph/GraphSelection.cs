@@ -2,7 +2,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Graph;
 
-/// <summary>An action in the transition graph, with its inputs and priority.</summary>
+/// <summary>An action in the transition graph, with the actions that it waits for (its inputs) and its priority.
+/// "Synapse" is Pacemaker's term.</summary>
 internal sealed record Synapse(PolicyAction Action, IReadOnlyList<PolicyAction> Inputs, int Priority);
 
 /// <summary>Selects the actions that form the transition graph and the orderings that become their inputs.</summary>
@@ -11,8 +12,8 @@ internal static class GraphSelection
     private const OrderKind HarmlessKinds =
         OrderKind.FirstImpliesThenGraphed | OrderKind.ThenImpliesFirstGraphed | OrderKind.Ordered;
 
-    /// <summary>Returns the synapses: by resource, with the newest action first, followed by the actions that belong to
-    /// no resource.</summary>
+    /// <summary>Returns the actions of the transition graph with their inputs. They are grouped by resource, newest
+    /// first within each resource, followed by the actions that belong to no resource.</summary>
     public static List<Synapse> Select(PolicyRun run)
     {
         BreakUtilizationLoops(run);
@@ -240,7 +241,8 @@ internal static class GraphSelection
         }
     }
 
-    // Detects a cycle such as two resources that swap nodes, each waiting for the capacity that the other frees.
+    // True if the first action waits, directly or indirectly, for the second. This detects cycles such as two resources
+    // that swap nodes, each waiting for the capacity that the other frees.
     private static bool LeadsBack(PolicyAction from, PolicyAction to, int walk)
     {
         if (from == to)

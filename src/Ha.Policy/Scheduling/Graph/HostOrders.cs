@@ -3,11 +3,13 @@ using Ha.Policy.Scheduling.Model;
 namespace Ha.Policy.Scheduling.Graph;
 
 /// <summary>Resolves deadlocks in which a guest node's container is ordered after a clone that has an instance inside
-/// that guest. The ordering is kept for the instances on other nodes, and the instance inside the guest follows the
-/// container. The same applies to a remote node's connection, and to a single resource inside the guest.</summary>
+/// that guest. The container then waits only for the instances on other nodes, and the instance inside the guest starts
+/// after the container. A remote node's connection, and an uncloned resource inside the guest, are handled in the same
+/// way.</summary>
 internal static class HostOrders
 {
-    /// <summary>Finds one such ordering among the actions in a cycle and relaxes it.</summary>
+    /// <summary>Finds one ordering in a cycle that makes a container or connection depend on a resource on its own
+    /// guest or remote node, and relaxes it.</summary>
     /// <param name="synapses">The graph.</param>
     /// <param name="places">Each action's synapse index, by action ID.</param>
     /// <param name="waits">For each synapse, the number of inputs that can never finish.</param>
@@ -79,9 +81,9 @@ internal static class HostOrders
     private static void Order(PolicyAction first, PolicyAction then) =>
         then.Before.Add(new PolicyLink { Action = first, Kind = OrderKind.Ordered });
 
-    // True if a group's or clone's pseudo-action and the host action wait for each other through a member or instance
-    // that runs in the host's guest node. The host action may also belong to a resource that starts before the
-    // container or stops after it.
+    // True if two actions wait for each other through a resource on a guest or remote node. One is the pseudo-action of
+    // a group or clone with a member or instance on that node. The other belongs to the node's container or connection,
+    // or to a resource that must start before it or stop after it.
     private static bool IsWholeWithPartIn(
         PolicyAction whole, PolicyAction host, PolicyAction first, Func<PolicyAction, HashSet<PolicyAction>> behind) =>
         whole is { IsPseudo: true, Resource: { } resource }

@@ -60,7 +60,8 @@ internal static class StepOrder
             var inputs = synapses.TryGetValue(action, out var synapse) ? synapse.Inputs : [];
             if (!isLeaving)
             {
-                // The level stays zero while the action is being visited, so a cycle adds nothing.
+                // Mark the action as visited with level zero, so that an input that leads back to it in a cycle adds
+                // nothing.
                 if (!levels.TryAdd(action, 0))
                 {
                     continue;

@@ -23,8 +23,8 @@ internal sealed class XmlText(TextWriter text)
     /// <summary>The number of characters written so far.</summary>
     public long Length => _flushed + _count;
 
-    /// <summary>Returns the text written since the given <see cref="Length"/>; empty if part of it has already been
-    /// flushed.</summary>
+    /// <summary>Returns the text written since <see cref="Length"/> had the given value; empty if part of that text has
+    /// already been flushed.</summary>
     public ReadOnlySpan<char> Since(long length) =>
         length < _flushed ? default : _buffer.AsSpan(0, _count)[(int)(length - _flushed)..];
 

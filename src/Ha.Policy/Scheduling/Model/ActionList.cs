@@ -43,8 +43,9 @@ internal sealed class ActionList : IEnumerable<PolicyAction>
         return null;
     }
 
-    /// <summary>Returns the resource's start, stop, promote or demote actions, or the matching completion
-    /// pseudo-actions. Each of these tasks has one key, and the lookup is cached because it is very frequent.</summary>
+    /// <summary>Returns the resource's actions for start, stop, promote or demote, or for the pseudo-action that marks
+    /// the completion of one of these; null if there are none. The lookup is cached because it is very
+    /// frequent.</summary>
     public List<PolicyAction>? WithTask(PolicyResource resource, string task)
     {
         ref var known = ref _byTask[task switch

@@ -12,8 +12,8 @@ internal static class ActionTable
             ? string.Concat(resource, "_", task, "_0")
             : string.Create(CultureInfo.InvariantCulture, $"{resource}_{task}_{intervalMs}");
 
-    /// <summary>Returns the action with this key on this node, creating it if needed. A request can make an optional
-    /// action required, but not the reverse.</summary>
+    /// <summary>Returns the action with this key on this node, creating it if needed. A call can make an existing
+    /// optional action required, but not the reverse.</summary>
     public static PolicyAction Get(
         PolicyRun run, PolicyResource? resource, string key, string task, PolicyNode? node, bool isOptional)
     {

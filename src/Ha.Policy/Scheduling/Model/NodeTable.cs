@@ -25,7 +25,8 @@ internal sealed class NodeTable
         _discovery = (DiscoveryMode[]?)other._discovery?.Clone();
     }
 
-    /// <summary>The number of nodes in the run, including those not in the table.</summary>
+    /// <summary>The number of nodes in the cluster, including those not in the table. Node indexes are below this
+    /// value.</summary>
     public int Length => _scores.Length;
 
     public bool Has(int node) => _present[node] == Present;

@@ -36,12 +36,12 @@ internal enum OrderKind
     /// <summary>If "then" is unrunnable or cannot be part of a migration, "first" is unrunnable.</summary>
     UnmigratableThenBlocks = 1 << 8,
 
-    /// <summary>"First" is the stop of a restart: a required start makes it required, and a blocked stop blocks the
-    /// start.</summary>
+    /// <summary>"First" is the stop of a restart, and "then" is its start. A required start makes the stop required,
+    /// and a blocked stop blocks the start.</summary>
     IntermediateStop = 1 << 9,
 
-    /// <summary>If "first" is unrunnable, "then" becomes a real action instead of a pseudo-action of a
-    /// migration.</summary>
+    /// <summary>If "first" (a migrate_from) is unrunnable, "then" (the start on the target) becomes a real action
+    /// instead of a pseudo-action.</summary>
     FirstElseThen = 1 << 10,
 
     /// <summary>If "then" is required, "first" becomes optional.</summary>
@@ -53,10 +53,11 @@ internal enum OrderKind
     /// <summary>The two actions must not run at the same time.</summary>
     Serialize = 1 << 13,
 
-    /// <summary>"First" may run on a guest node even if "then" is an action of that guest's container.</summary>
+    /// <summary>Keeps the ordering even if "first" runs on a guest node and "then" is an action of that guest's
+    /// container. Such orderings are normally dropped.</summary>
     GuestAllowed = 1 << 14,
 
-    /// <summary>"Then" is runnable only if a minimum number of its "first" actions are (clone-min,
+    /// <summary>"Then" is runnable only if a minimum number of its "first" actions are runnable (clone-min,
     /// require-all=false).</summary>
     MinRunnable = 1 << 15,
 
@@ -73,8 +74,8 @@ internal enum OrderKind
     /// <summary>The ordering applies only if "first" is not part of a migration.</summary>
     IfFirstUnmigratable = 1 << 19,
 
-    /// <summary>If this is the only flag, the ordering applies only if "first" is required and on the node of "then",
-    /// or on the target node if "then" is a migration.</summary>
+    /// <summary>Orders actions by free capacity. If this is the only flag, the ordering applies only if "first" is
+    /// required and runs on the same node as "then". If "then" is a migration, its target node counts.</summary>
     IfOnSameNodeOrTarget = 1 << 20,
 }
 
@@ -119,7 +120,7 @@ internal sealed class PolicyAction
     /// <summary>The node that runs the action or is its target; null for a pseudo-action without a node.</summary>
     public PolicyNode? Node { get; set; }
 
-    /// <summary>One of the names in <see cref="Tasks"/>.</summary>
+    /// <summary>The action's name, such as start or monitor. See <see cref="Tasks"/>.</summary>
     public required string Task { get; set; }
 
     /// <summary>The action key: <c>resource_task_interval</c> with the interval in milliseconds, or <c>task-node</c>
@@ -166,7 +167,8 @@ internal sealed class PolicyAction
     /// <see cref="OrderKind.MinRunnable"/>.</summary>
     public bool NeedsMinRunnable { get; set; }
 
-    /// <summary>True once the interval, requirement and operation definition have been loaded.</summary>
+    /// <summary>True once the action's interval, its need for quorum or fencing, and its operation definition have been
+    /// set.</summary>
     public bool AreSettingsLoaded { get; set; }
 
     public bool IsInGraph { get; set; }
@@ -192,14 +194,14 @@ internal sealed class PolicyAction
     /// <summary>The meta attributes passed to the agent as <c>CRM_meta_*</c>, stored without the prefix.</summary>
     public NameTable? Meta { get; private set; }
 
-    /// <summary>Additional attributes that are written to the graph unchanged and override the resource's
-    /// parameters.</summary>
+    /// <summary>Additional agent parameters that override the resource's own and get no <c>CRM_meta_</c> prefix; null
+    /// if there are none.</summary>
     public Dictionary<string, string>? Extra { get; set; }
 
     /// <summary>The nodes that this action takes offline.</summary>
     public List<PolicyNode>? Downed { get; set; }
 
-    /// <summary>The action's own priority, before it is combined with the resource's priority in the graph.</summary>
+    /// <summary>The action's own priority. The graph uses the higher of this and the resource's priority.</summary>
     public int Priority { get; set; }
 
     // ---- relations

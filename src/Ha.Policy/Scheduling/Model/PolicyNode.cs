@@ -18,8 +18,8 @@ internal sealed class PolicyNode
     /// <summary>The connection resource of a remote or guest node; otherwise null.</summary>
     public PolicyResource? RemoteResource { get; set; }
 
-    /// <summary>The node's entry in the configuration; null if the node appears only in the status or in a guest's meta
-    /// attribute.</summary>
+    /// <summary>The node's entry in the configuration; null for a remote or guest node that is defined only by a
+    /// resource.</summary>
     public Node? Configured { get; set; }
 
     /// <summary>The node's entry in the status; null if the node has never reported.</summary>
@@ -57,7 +57,8 @@ internal sealed class PolicyNode
     /// <summary>True if this remote node has been fenced since it was last connected.</summary>
     public bool WasRemoteFenced { get; set; }
 
-    /// <summary>The reason for the first request to fence the node; null if there is no request.</summary>
+    /// <summary>Why the node must be fenced; null if no fencing was requested. If there are several reasons, this is
+    /// the first.</summary>
     public string? FencingReason { get; set; }
 
     /// <summary>True if priority-fencing-delay applies, because the node is fenced for being unreachable.</summary>
@@ -66,7 +67,7 @@ internal sealed class PolicyNode
     /// <summary>True once the node's operation history has been read.</summary>
     public bool IsHistoryRead { get; set; }
 
-    /// <summary>True if the run contains a fencing action for the node.</summary>
+    /// <summary>True if this plan fences the node.</summary>
     public bool IsToBeFenced { get; set; }
 
     /// <summary>The score computed from the node's health attributes.</summary>
@@ -79,7 +80,8 @@ internal sealed class PolicyNode
     /// permanent ones.</summary>
     public Dictionary<string, string> Attributes { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The parsed fail counts by resource. Maintained by <see cref="Unpack.FailCounts"/>.</summary>
+    /// <summary>A cache of the node's fail counts, by resource ID without the instance number; null until first used.
+    /// Maintained by <see cref="Unpack.FailCounts"/>.</summary>
     public Dictionary<string, List<(string Instance, int Count, long Last)>>? FailCounts { get; set; }
 
     /// <summary>The remaining capacity by utilization attribute; null if the node defines none.</summary>
@@ -98,8 +100,9 @@ internal sealed class PolicyNode
     /// <summary>True if resources may be assigned to the node.</summary>
     public bool IsAvailable => IsOnline && !IsUnclean && !IsStandby && !IsShuttingDown && !IsInMaintenance;
 
-    /// <summary>A resource's initial score on this node. It is -INFINITY for a cluster node that is offline or shutting
-    /// down, which also bans resources that exist only in the history, such as a surplus clone instance.</summary>
+    /// <summary>The score that every resource starts with on this node. It is -INFINITY for a cluster node that is
+    /// offline or shutting down. That also bans the resources that exist only in the operation history, such as a
+    /// surplus clone instance.</summary>
     public int InitialScore => State is not null && !IsRemoteKind && (!IsOnline || IsShuttingDown)
         ? Scores.MinusInfinity
         : Configured?.Score.Value ?? 0;

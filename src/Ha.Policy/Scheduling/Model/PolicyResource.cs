@@ -41,7 +41,8 @@ internal sealed class PolicyResource
     /// <summary>The capacity that the resource requires, by utilization attribute.</summary>
     public Dictionary<string, int>? Utilization { get; set; }
 
-    /// <summary>The container resource that this guest connection or resource runs in; null if there is none.</summary>
+    /// <summary>The container or VM resource that hosts this resource, or the guest node that this connection leads to
+    /// (Pacemaker's "launcher"); null if there is none.</summary>
     public PolicyResource? Launcher { get; set; }
 
     /// <summary>The resources whose <see cref="Launcher"/> is this container.</summary>
@@ -205,7 +206,8 @@ internal sealed class PolicyResource
 
     public ActionList Actions { get; } = new();
 
-    /// <summary>A clone's notification state, maintained by the notification stage; null for other resources.</summary>
+    /// <summary>A clone's <c>CloneNotifyData</c>, which holds its notification pseudo-actions and variables; null if
+    /// the resource sends no notifications.</summary>
     public object? Notifications { get; set; }
 
     /// <summary>The evaluated parameters by node index, with -1 for no specific node. Maintained by
@@ -246,8 +248,8 @@ internal sealed class PolicyResource
 
     public AgentName? Agent => Primitive?.Agent;
 
-    /// <summary>Returns the outermost resource that contains this one, or this resource if it has no parent. Stops
-    /// below a bundle unless <paramref name="includeBundle"/> is set.</summary>
+    /// <summary>Returns the outermost resource that contains this one, or this resource if it has no parent. A bundle
+    /// counts as a container of its parts only if <paramref name="includeBundle"/> is set.</summary>
     public PolicyResource Top(bool includeBundle = false)
     {
         var top = this;
@@ -273,8 +275,8 @@ internal sealed class PolicyResource
         return false;
     }
 
-    /// <summary>The node where the resource is active. If there are several, this is the first one; a resource that
-    /// does not require fencing prefers the first that is online and clean.</summary>
+    /// <summary>The first node where the resource is active; null if it is not active. For a resource that does not
+    /// require fencing, a node that is online and not unclean is preferred.</summary>
     public PolicyNode? CurrentNode
     {
         get

@@ -47,8 +47,8 @@ internal sealed class PolicyRun
     /// <summary>The failed operations, as listed by <c>crm_simulate</c> and <c>ha status</c>.</summary>
     public List<FailedOperation> Failures { get; } = [];
 
-    /// <summary>The fail counts to clear, with the reasons. Those of remote connections may have to wait for
-    /// fencing.</summary>
+    /// <summary>The fail counts to clear, with the reasons. Clearing the fail count of a remote connection may have to
+    /// wait until its node is fenced.</summary>
     public List<ExpiredFailCount> ExpiredFailCounts { get; } = [];
 
     /// <summary>The operation histories to delete because a shutdown lock has ended.</summary>
@@ -64,7 +64,8 @@ internal sealed class PolicyRun
     /// assigned.</summary>
     public List<(PolicyResource Resource, PolicyNode Node, HistoryEntry Entry)> DeferredChecks { get; } = [];
 
-    /// <summary>Like <see cref="DeferredChecks"/>, for failed operations.</summary>
+    /// <summary>The history entries of failed operations whose parameters depend on placement. They are checked for
+    /// changed parameters after resources are assigned.</summary>
     public List<(PolicyResource Resource, PolicyNode Node, HistoryEntry Entry)> DeferredFailures { get; } = [];
 
     /// <summary>The earliest Unix time at which the result can change without a CIB change; null for never.</summary>
@@ -84,14 +85,15 @@ internal sealed class PolicyRun
     /// requested.</summary>
     public List<Reason>? PromotionReasons { get; init; }
 
-    /// <summary>The number of score merges so far. <see cref="MergeLimit"/> caps it, because the number of paths
-    /// through densely colocated resources grows exponentially.</summary>
+    /// <summary>How many times a resource's node scores have been merged into those of a colocated resource.
+    /// <see cref="MergeLimit"/> caps this count, because it grows exponentially with densely colocated
+    /// resources.</summary>
     public int MergeCount { get; set; }
 
     public int MergeLimit { get; set; } = int.MaxValue;
 
-    /// <summary>Returns a new ID for a traversal of the actions, which marks each visited action with that
-    /// ID.</summary>
+    /// <summary>Returns a new ID for a traversal of the action graph. The traversal stores the ID in each action that
+    /// it visits, so that it visits no action twice.</summary>
     public int NextWalk() => ++_walks;
 
     // ---- state shared between stages
@@ -119,7 +121,7 @@ internal sealed class PolicyRun
     /// connections still have operation history.</summary>
     public List<string> FormerConnections { get; } = [];
 
-    /// <summary>The number of disabled resource instances, for the summary.</summary>
+    /// <summary>The number of disabled resource instances, shown in the <c>crm_simulate</c> output.</summary>
     public int DisabledCount { get; set; }
 
     public int BlockedCount { get; set; }
@@ -250,7 +252,7 @@ internal sealed class PolicyRun
         PromotionReasons?.Add(new Reason(resource.Id, node?.Name ?? "", code, Score.Of(score), text, origin));
 
     /// <summary>Discards the reasons recorded for a resource during a tentative assignment that was undone.</summary>
-    /// <param name="since">The number of reasons before the attempt.</param>
+    /// <param name="since">The length of <see cref="Reasons"/> before the tentative assignment.</param>
     /// <param name="resource">The resource whose reasons are discarded.</param>
     public void DiscardReasons(int since, PolicyResource resource)
     {
@@ -273,8 +275,8 @@ internal sealed record FailedOperation(
 /// <param name="Node">The node where it failed.</param>
 /// <param name="Reason">Why the fail count is cleared.</param>
 /// <param name="IsAfterFencing">True if clearing must wait until the remote node has been fenced.</param>
-/// <param name="IsInGuest">True if the node is a guest node that did not need a reset when the failure was read.
-/// Clearing can then run once the guest is back.</param>
+/// <param name="IsInGuest">True if the node is a guest node that did not need fencing when the failure was read. The
+/// clearing is then runnable even while the guest is offline.</param>
 internal sealed record ExpiredFailCount(
     PolicyResource Resource, PolicyNode Node, string Reason, bool IsAfterFencing, bool IsInGuest);
 
@@ -349,7 +351,7 @@ internal sealed class PolicyOptions
 
     public string ClusterName { get; set; } = "";
 
-    /// <summary>The CIB's feature set, such as 3.19.0; empty if it has none.</summary>
+    /// <summary>The CIB's crm_feature_set attribute, such as 3.19.0; empty if it has none.</summary>
     public string FeatureSet { get; set; } = "";
 
     /// <summary>All cluster options by name after rule evaluation, including those without a property here.</summary>

@@ -87,8 +87,9 @@ internal static class CollectiveOrders
         return flags;
     }
 
-    /// <summary>Returns true if a clone or bundle will not start or promote any instance after all, because those
-    /// actions are unrunnable. An active resource that is ordered after it then does not need to restart.</summary>
+    /// <summary>Returns true if "first" is a start or promotion of a clone or bundle in which no instance can actually
+    /// start or be promoted, and the resource of "then" is already active. That resource then does not need to
+    /// restart.</summary>
     public static bool IsStuck(PolicyRun run, PolicyAction first, PolicyAction then) =>
         first.Resource is { Kind: ResourceKind.Clone or ResourceKind.Bundle } whole
         && Places.IsActive(then.Resource!)
@@ -101,8 +102,8 @@ internal static class CollectiveOrders
                 && CanRun(change, run.NextWalk(), MaxLookupDepth)
             : Changes(run, part, task));
 
-    // Checks the action's predecessors as well, because their unrunnable state may not have propagated yet. For
-    // example, the action may run in a guest whose host is blocked.
+    // True if the action and its mandatory predecessors are runnable. The predecessors are checked because their
+    // unrunnable state may not have propagated yet, for example if the action runs in a guest whose host is blocked.
     private static bool CanRun(PolicyAction action, int walk, int depth)
     {
         if (!action.IsRunnable || depth == 0 || action.Walk == walk)
@@ -130,8 +131,9 @@ internal static class CollectiveOrders
             ? child.Children
             : Roles.Parts(resource);
 
-    /// <summary>Returns the task that members perform for a pseudo-action of a group, clone or bundle: for example,
-    /// start for "running". For a notification it is the task being notified.</summary>
+    /// <summary>Returns the operation that members or instances perform for a pseudo-action of their group, clone or
+    /// bundle. For example, the pseudo-action "running" gives start. For a notification, returns the operation that it
+    /// reports.</summary>
     public static string MemberTask(PolicyAction action) => StepOf(TaskAbout(action));
 
     private static string TaskAbout(PolicyAction action)

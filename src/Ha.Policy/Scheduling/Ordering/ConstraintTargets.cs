@@ -19,8 +19,8 @@ internal static class ConstraintTargets
         return run.FindByHistory(id) is { } instance && HasHistory(run, id) ? instance.Top() : null;
     }
 
-    // A cloned primitive has no resource under its bare ID. Constraints match that ID only after it appears in a node's
-    // operation history.
+    // True if any node has operation history under this ID. Instances of a cloned primitive have IDs such as "db:0", so
+    // a constraint on "db" matches only after that ID appears in a history.
     private static bool HasHistory(PolicyRun run, string id)
     {
         foreach (var node in run.Cib.Status.Nodes)

@@ -17,7 +17,8 @@ internal static class Interleaving
             return false;
         }
 
-        // For stop and demote the ordering is inverted, so the interleave setting of the "first" resource applies.
+        // For stop and demote the ordering is the inverse of the configured one, so the interleave setting of the
+        // "first" resource applies.
         var decides = then.Is(Tasks.Stop) || then.Is(Tasks.Demote) ? first.Resource : then.Resource;
         return decides.Clone?.IsInterleaved ?? BooleanText.Parse(decides.Meta.GetValueOrDefault("interleave"), false);
     }
@@ -64,8 +65,9 @@ internal static class Interleaving
         return changed;
     }
 
-    /// <summary>Returns the instance of a clone or bundle on the current or assigned node of <paramref name="match"/>.
-    /// If that resource has no single node, tries its allowed nodes by descending score.</summary>
+    /// <summary>Returns the instance of a clone or bundle that is on the same node as <paramref name="match"/>; null if
+    /// there is none. If <paramref name="match"/> has no single current or assigned node, its allowed nodes are tried
+    /// by descending score.</summary>
     public static PolicyResource? Compatible(
         PolicyRun run, PolicyResource match, PolicyResource collection, Role role, bool isCurrent)
     {
@@ -105,7 +107,8 @@ internal static class Interleaving
     private static bool IsAnyBlocked(PolicyResource resource) =>
         resource.IsPrimitive ? resource.IsBlocked : resource.Children.Exists(IsAnyBlocked);
 
-    // If the ordering is mandatory, an instance with no matching instance on its node must not start.
+    // Handles an instance that has no partner instance on its node. If the ordering is mandatory, the instance must not
+    // run and is unassigned. Returns true if it had been assigned.
     private static bool LeaveOut(PolicyAction then, PolicyResource instance, OrderKind kind, bool isCurrent)
     {
         if (isCurrent || (kind & (OrderKind.UnrunnableFirstBlocks | OrderKind.FirstImpliesThen)) == 0)
@@ -152,8 +155,8 @@ internal static class Interleaving
         return had;
     }
 
-    // For a bundle, the "first" side uses the bundled resource except for stops. The "then" side uses the container
-    // except for promote and demote.
+    // Returns an instance's action for an interleaved ordering. For a bundle replica, the "first" action is that of the
+    // bundled resource, except for a stop. The "then" action is that of the container, except for promote and demote.
     private static PolicyAction? ActionOf(
         PolicyResource then, PolicyResource collection, PolicyResource instance, string task, PolicyNode? node,
         bool isFirst)

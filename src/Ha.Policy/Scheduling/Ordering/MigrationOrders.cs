@@ -43,8 +43,8 @@ internal static class MigrationOrders
         }
     }
 
-    // If both resources migrate, they do so in sequence. If the first does a real start, it must finish before the
-    // second migrates.
+    // Applies "start A, then start B" to a migration of B. B migrates only after A has migrated or, if A does not
+    // migrate, after A has started.
     private static void AddStarts(PolicyRun run, PolicyResource first, PolicyResource then)
     {
         if (!then.IsAllowedToMigrate)

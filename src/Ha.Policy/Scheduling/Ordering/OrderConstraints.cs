@@ -112,13 +112,13 @@ internal static class OrderConstraints
         }
     }
 
-    // Returns the number of clone instances that the "then" resource waits for, for any action; 0 means that it waits
-    // for the whole clone.
+    // Returns how many instances of the "first" clone must be able to run their action before the "then" action
+    // (clone-min, require-all=false). Returns 0 if the ordering applies to the resource as a whole.
     private static int Minimum(OrderConstraint order, PolicyResource first) =>
         first.Clone is not { } clone ? 0 : clone.Min > 0 ? clone.Min : order.RequireAll == false ? 1 : 0;
 
-    // A running cluster replans after each step, so the "first" stop or demote may already be done and must not block
-    // anything.
+    // True if the "first" action is a stop or demote that has already happened. A running cluster replans after every
+    // result, so such an action must not block anything.
     private static bool IsDone(PolicyRun run, PolicyResource first, string action) => run.IsLive && action switch
     {
         Tasks.Demote => Roles.Of(first, isCurrent: true) < Role.Promoted,
@@ -237,7 +237,8 @@ internal static class OrderConstraints
         var isSomeEnough = first.Set.RequireAll == false || then.Set.RequireAll == false;
         if (symmetry == Symmetry.Inverse && isSomeEnough)
         {
-            // In the inverse direction, order every pair, even though one member was enough in the forward direction.
+            // In the inverse direction (usually stopping), order every pair of members, although require-all=false
+            // needs only one member in the forward direction.
             EachWithEach(run, order, first.Members, firstAction, then.Members, thenAction,
                 KindsOf(kind, firstAction, symmetry));
             return;
@@ -335,7 +336,8 @@ internal static class OrderConstraints
         return written switch { true => Symmetry.Symmetric, false => Symmetry.Asymmetric, null => parent };
     }
 
-    /// <summary>Returns the inverse of a task; null if it has none.</summary>
+    /// <summary>Returns the operation that undoes the given one, such as stop for start; null if there is
+    /// none.</summary>
     private static string? Opposite(string task) => task switch
     {
         Tasks.Start => Tasks.Stop,

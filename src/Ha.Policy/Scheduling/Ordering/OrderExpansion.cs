@@ -8,7 +8,7 @@ internal static class OrderExpansion
 {
     public static void Expand(PolicyRun run)
     {
-        // Expanding an ordering may create actions, but adds no entries to this list.
+        // Expanding an ordering may create actions, but never adds to run.Orders.
         for (var index = 0; index < run.Orders.Count; index++)
         {
             var order = run.Orders[index];
@@ -98,8 +98,8 @@ internal static class OrderExpansion
         }
     }
 
-    // Creates an optional "first" action that was not scheduled, unless the resource is already in the state that a
-    // stop or demote would produce.
+    // Creates the "first" action of an ordering as an optional action, because it was not scheduled. Returns null for a
+    // stop of a stopped resource or a demote of an unpromoted one.
     private static PolicyAction? CreateMissingFirst(PolicyRun run, PolicyResource resource, string wanted)
     {
         if (!TrySplit(wanted, out var task, out var intervalMs))
@@ -151,8 +151,8 @@ internal static class OrderExpansion
         }
     }
 
-    // Returns the actions with this key or, failing that, those with the same task under the resource's own ID; null if
-    // there are none.
+    // Returns the resource's actions with this key; null if there are none. If the key has another resource's ID, such
+    // as that of the parent, it is retried with this resource's ID.
     private static List<PolicyAction>? Matching(PolicyResource resource, string key)
     {
         if (resource.Actions.WithKey(key) is { } found)

@@ -67,7 +67,8 @@ internal sealed class OrderPropagation(PolicyRun run)
             then.IsRunnable = false;
         }
 
-        // Iterate from newest to oldest. Orderings added during the loop are handled in the next update.
+        // Iterate over the orderings from newest to oldest. Orderings added during the loop are handled in the next
+        // update.
         for (var index = then.Before.Count - 1; index >= 0; index--)
         {
             changed |= UpdateLink(then, then.Before[index]);
@@ -139,7 +140,8 @@ internal sealed class OrderPropagation(PolicyRun run)
         }
         else if (ActionTable.Order(first, then, link.Kind))
         {
-            // Replace the ordering with one from the completion pseudo-action, and process the list again.
+            // The action now waits for the completion pseudo-action of the group or clone. Disable the original
+            // ordering, and report a change so that the new one is processed.
             changed = Changed.Then;
             link.Kind = OrderKind.None;
         }
@@ -158,8 +160,9 @@ internal sealed class OrderPropagation(PolicyRun run)
             ? Roles.NodeOf(group, isCurrent: false)
             : action.Node;
 
-    /// <summary>Maps a pseudo-action of a group, clone or bundle to its completion pseudo-action, such as start to
-    /// "running". For a clone with notifications, maps it to the end of the post notifications.</summary>
+    /// <summary>Returns the pseudo-action that marks the completion of a group's, clone's or bundle's action, such as
+    /// "running" for start. For a clone with notifications, returns the pseudo-action that ends its post
+    /// notifications.</summary>
     private static PolicyAction CompletionOf(PolicyAction action)
     {
         if (action.Resource is not { IsPrimitive: false } clone

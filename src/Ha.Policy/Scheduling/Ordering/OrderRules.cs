@@ -182,7 +182,8 @@ internal static class OrderRules
         return changed;
     }
 
-    /// <summary>Applies one ordering kind, dispatching on the kind of resource.</summary>
+    /// <summary>Applies one ordering flag to two actions and, for a group, clone or bundle, to the actions of its
+    /// members or instances. Returns which actions changed.</summary>
     public static Changed Of(
         OrderPropagation propagation, PolicyResource resource, PolicyAction first, PolicyAction then, PolicyNode? node,
         ActionFlags flags, ActionFlags filter, OrderKind kind) => resource.Kind switch
@@ -275,8 +276,9 @@ internal static class OrderRules
         }
     }
 
-    // An unrunnable "first" blocks "then", unless "then" would change nothing: an optional stop of a stopped resource,
-    // or an optional start on the only node where it already runs.
+    // Applies an ordering with symmetrical=false: an unrunnable "first" blocks "then". An optional "then" that would
+    // change nothing is exempt, namely a stop of a stopped resource, or a start on the only node where the resource
+    // already runs.
     private static void Asymmetric(PolicyAction first, PolicyAction then)
     {
         if (then.Resource is null || first.IsRunnable)
@@ -352,8 +354,8 @@ internal static class OrderRules
 
     private static void Explain(PolicyAction action, PolicyAction because, string word, string code)
     {
-        // Record a reason only if another resource is the cause. Otherwise the reason on the resource's own causing
-        // action applies.
+        // Record a reason only if another resource is the cause. Within one resource, the action that caused the change
+        // already has the reason.
         if (action.Reason is null && action.Resource != because.Resource)
         {
             action.Reason = Because(because, word);

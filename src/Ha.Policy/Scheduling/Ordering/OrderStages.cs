@@ -7,7 +7,7 @@ namespace Ha.Policy.Scheduling.Ordering;
 /// a fixed point.</summary>
 internal static class OrderStages
 {
-    // Exceeds any realistic chain of clones that block each other.
+    // Limits the rounds in which blocked clones block further clones. Any realistic chain is shorter.
     private const int MaxRounds = 100;
 
     public static void Apply(PolicyRun run)

@@ -4,8 +4,8 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Ordering;
 
-/// <summary>Orders actions after a resource's probes: starts of clone instances, restarts of dependent resources, and
-/// actions that are ordered after the resource's stop.</summary>
+/// <summary>Makes further actions wait for a resource's probes: the starts of its clone's instances, the restarts of
+/// its dependents, and any action that is ordered after its stop.</summary>
 internal static class ProbeOrders
 {
     public static void Add(PolicyRun run)
@@ -128,8 +128,8 @@ internal static class ProbeOrders
         }
     }
 
-    // Follow orderings from a group or clone to its own children. For an interleaved clone, follow only the instance on
-    // the same node.
+    // True if the search should continue from a group's or clone's action to this action of one of its children. For an
+    // interleaved clone, only the instance on the same node as the probed resource qualifies.
     private static bool IsOwnPart(
         PolicyAction probe, PolicyAction after, PolicyAction next, bool isInterleaved, PolicyResource? compatible) =>
         after.Resource is { IsPrimitive: false } whole

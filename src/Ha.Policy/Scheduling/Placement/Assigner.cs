@@ -146,7 +146,8 @@ internal sealed class Assigner(PolicyRun run)
     }
 
     // True if the primary cannot be assigned yet, because it has a direct or indirect mandatory colocation with the
-    // resource being assigned. Assigning it early for an optional colocation would bypass that mandatory one.
+    // resource being assigned. Assigning the primary now, only for an optional colocation, would ignore that mandatory
+    // colocation.
     private static bool MustWaitFor(PolicyResource primary, PolicyResource placed, HashSet<PolicyResource> seen)
     {
         if (primary.IsAssigned || primary.IsBeingAssigned || !seen.Add(primary) || !DependentScores.HasStackSpace())

@@ -50,8 +50,8 @@ internal static class CloneAssignment
         return null;
     }
 
-    // Removes the scores added by colocations with the unpromoted role. They should attract an instance to a node, but
-    // not its promotion.
+    // Removes the scores that were added by colocations with the clone's unpromoted role. Those scores should attract
+    // an instance to a node, but should not favor promoting it there.
     private static void RevertScores(NodeTable scores, NodeTable before, NodeTable after)
     {
         for (var node = 0; node < scores.Length; node++)

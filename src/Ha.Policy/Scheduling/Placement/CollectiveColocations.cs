@@ -139,8 +139,8 @@ internal static class CollectiveColocations
         }
     }
 
-    // An anti-colocation applies to all instances and is never interleaved. If each dependent avoided only one
-    // instance, it would move to another instance's node with every plan.
+    // True unless the colocation is an anti-colocation, which must apply to all instances. If each dependent avoided
+    // only one instance, it would move to another instance's node with every plan.
     private static bool AllowsInterleaving(PolicyColocation colocation) => colocation.Score >= 0;
 
     // With interleaving, each instance of the dependent is colocated with the primary's instance on the same node.
@@ -175,8 +175,9 @@ internal static class CollectiveColocations
         }
     }
 
-    /// <summary>Returns the instance on the node that <paramref name="match"/> is assigned to. If that resource is
-    /// unassigned, tries its allowed nodes in order of preference.</summary>
+    /// <summary>Returns the instance of a clone or bundle on the node that <paramref name="match"/> is assigned to;
+    /// null if there is none. If <paramref name="match"/> is unassigned, its allowed nodes are tried in order of
+    /// preference.</summary>
     private static PolicyResource? Compatible(
         PolicyRun run, PolicyResource match, PolicyResource collection, Role role)
     {
@@ -240,7 +241,7 @@ internal static class CollectiveColocations
         }
     }
 
-    // For a cloned group, uses the score of the first member.
+    // Returns an instance's score on its assigned node. For a cloned group, this is the score of the first member.
     private static int ScoreOf(PolicyResource instance)
     {
         var placed = instance;
@@ -312,8 +313,8 @@ internal static class CollectiveColocations
         return false;
     }
 
-    // Bans the dependent from every node that matches none of the hosts, and adds the host's score to the matching
-    // nodes.
+    // Restricts the dependent to the nodes that run the primary's instances, or that have the same value of the
+    // colocation's node attribute. Those nodes get the score listed in hosts, and all others are banned.
     private static void RestrictToHosts(
         PolicyRun run, PolicyResource dependent, PolicyResource primary, PolicyColocation colocation,
         List<(PolicyNode Node, int Score)> hosts)

@@ -111,8 +111,8 @@ internal static class ColocationConstraints
         }
     }
 
-    // For a sequential set, only one end is colocated with the other set. The other members follow through the
-    // colocations within the set.
+    // Colocates one set with the next. A sequential set takes part only through its first member (as dependent) or its
+    // last member (as primary). Its other members follow through the colocations within the set.
     private static void Between(
         PolicyRun run, ColocationConstraint colocation, (ResourceSet Set, List<PolicyResource> Members) dependents,
         (ResourceSet Set, List<PolicyResource> Members) primaries, int score)
@@ -159,7 +159,8 @@ internal static class ColocationConstraints
         }
     }
 
-    // Every active instance counts as Started, so that role is the same as no role restriction.
+    // Parses a colocation's role. Started becomes Unknown (no restriction), because every active instance counts as
+    // Started.
     private static Role Narrow(string? text) => ValueText.RoleOf(text) is var role && role == Role.Started
         ? Role.Unknown
         : role;

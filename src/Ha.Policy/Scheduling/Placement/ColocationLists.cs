@@ -42,8 +42,8 @@ internal static class ColocationLists
         return list;
     }
 
-    /// <summary>Adds those colocations of <paramref name="resource"/> that apply to <paramref name="about"/>, which is
-    /// the same resource, a descendant or another member of its group.</summary>
+    /// <summary>Adds to the list the colocations of <paramref name="resource"/> that apply to <paramref name="about"/>.
+    /// The latter is the same resource, one of its descendants, or another member of its group.</summary>
     private static void Collect(
         List<PolicyColocation> list, PolicyResource resource, PolicyResource about, bool byPrimary)
     {
@@ -145,8 +145,8 @@ internal static class ColocationLists
         return false;
     }
 
-    // The bundled resource inherits the bundle's colocations only for choosing promotions, that is, after its instances
-    // have been assigned.
+    // True if the bundled resource is at the stage of choosing promotions, which comes after its instances are
+    // assigned. Only then does it inherit the bundle's colocations.
     private static bool IsChoosingRoles(PolicyResource bundle, PolicyResource about)
     {
         var child = bundle.Bundle!.Child;

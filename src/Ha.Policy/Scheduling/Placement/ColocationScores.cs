@@ -2,15 +2,16 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>What a colocation can still affect at the current stage of assignment.</summary>
+/// <summary>What a colocation can still affect, given which of its two resources have already been assigned to
+/// nodes.</summary>
 internal enum ColocationEffect
 {
     Nothing,
 
-    /// <summary>The dependent's placement.</summary>
+    /// <summary>The colocation affects which node the dependent runs on.</summary>
     Place,
 
-    /// <summary>The choice of the dependent's instances to promote.</summary>
+    /// <summary>The colocation affects which of the dependent's instances are promoted.</summary>
     Promotion,
 }
 

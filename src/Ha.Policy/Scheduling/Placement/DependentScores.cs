@@ -11,10 +11,12 @@ internal static class DependentScores
     /// merge with <see cref="ScoreMerge.OnlyPositive"/>.</summary>
     private const int Unusable = Scores.MinusInfinity * 100;
 
-    /// <summary>The merge limit for one colocation. It exceeds what any reasonable configuration needs.</summary>
+    /// <summary>The maximum number of recursive score merges (calls of <see cref="Merge"/>) for one colocation. Any
+    /// reasonable configuration needs fewer.</summary>
     private const int MaxMergesPerColocation = 20_000;
 
-    /// <summary>The merge limit for a whole run, which corresponds to about one second of work.</summary>
+    /// <summary>The maximum number of recursive score merges in one scheduler run, which corresponds to about one
+    /// second of work.</summary>
     private const int MaxMergesPerRun = 1_000_000;
 
     /// <summary>Adds the scores of a colocation's dependent, and recursively of its dependents, to the primary's
@@ -47,8 +49,9 @@ internal static class DependentScores
 
     public static float FactorOf(PolicyColocation colocation) => colocation.Score / (float)Scores.Infinity;
 
-    /// <summary>Returns true if the dependent's preferences influence the primary: the colocation has influence, or the
-    /// primary is not active. A bundle's connection never moves a healthy container.</summary>
+    /// <summary>Returns true if the dependent's node preferences affect the primary's placement. They do if the
+    /// colocation's influence option is true or the primary is not active. As an exception, a bundle's connection never
+    /// moves a healthy container.</summary>
     public static bool HasInfluence(PolicyColocation colocation, PolicyResource? primary = null)
     {
         primary ??= colocation.Primary;
@@ -116,7 +119,8 @@ internal static class DependentScores
         return Finish(run, work, merge);
     }
 
-    // Merging one end of the group is enough, because the implicit colocations between members bring in the rest.
+    // Merges a group's scores. Merging its first or last member is enough, because the implicit colocations between
+    // members bring in the rest.
     private static NodeTable MergeGroup(
         PolicyRun run, PolicyResource group, PolicyResource target, NodeTable? nodes, PolicyColocation? colocation,
         float factor, ScoreMerge merge)
@@ -234,9 +238,9 @@ internal static class DependentScores
         return best;
     }
 
-    // Two negative scores would attract the primary to the nodes that its anti-colocated dependent avoids, so they are
-    // normally skipped. They apply only if the dependent has a single allowed node, has influence, and outweighs the
-    // primary's stickiness.
+    // True if a dependent's negative score must be ignored in an anti-colocation. The product of two negative scores
+    // would attract the primary to the nodes that the dependent avoids. That is wanted only if the dependent is allowed
+    // on a single node, the colocation has influence, and the score outweighs the primary's stickiness.
     private static bool IsDoubleNegative(PolicyRun run, PolicyColocation colocation, int score) =>
         colocation.Primary.Stickiness >= -score || !HasInfluence(colocation)
         || !IsAllowedOnOne(run, colocation.Dependent);
@@ -269,12 +273,13 @@ internal static class DependentScores
 /// <summary>Options for merging colocation scores.</summary>
 internal readonly record struct ScoreMerge
 {
-    /// <summary>True to follow the source's primaries instead of its dependents.</summary>
+    /// <summary>True to recurse into the resources that the merged resource is colocated with (its primaries); false to
+    /// recurse into its dependents.</summary>
     public bool ByPrimary { get; init; }
 
     /// <summary>True to keep the merged scores from making an allowed node's score negative.</summary>
     public bool OnlyPositive { get; init; }
 
-    /// <summary>True to skip a source whose scores would leave no usable node.</summary>
+    /// <summary>True to skip a resource whose scores, if merged, would leave no usable node.</summary>
     public bool MustBeUsable { get; init; }
 }

@@ -70,8 +70,8 @@ internal static class InstanceAssignment
         }
     }
 
-    // Returns the instance's current node if the instance is healthy and the node has fewer than its share of
-    // instances.
+    // Returns the instance's current node if the instance has not failed and the node is available and has fewer than
+    // perNode instances; otherwise null.
     private static PolicyNode? KeepableNode(PolicyResource instance, int perNode)
     {
         if (instance.IsAssigned || Places.Current(instance) is not { } node || instance.HasFailed
@@ -84,8 +84,9 @@ internal static class InstanceAssignment
         return table.Has(node.Index) && table.CountOn(node.Index) >= perNode ? null : node;
     }
 
-    // Tries to keep an instance on its current node. If another node scores higher, a slot there is reserved for some
-    // instance and the current node is tried again. The best nodes thus get instances with as few moves as possible.
+    // Tries to keep an instance on its current node. If another node scores higher, one slot on that node is reserved
+    // for a later instance, and the current node is tried again. This gives the best nodes their instances with as few
+    // moves as possible.
     private static bool AssignToCurrent(
         Assigner assigner, PolicyResource instance, PolicyNode own, int maximumPerNode, int available)
     {
@@ -134,8 +135,9 @@ internal static class InstanceAssignment
         return true;
     }
 
-    // A preferred node may get more than its even share. Instances that already run there and would choose it again are
-    // assigned first; otherwise two instances would swap nodes with every plan.
+    // Assigns the instances that would choose their current node again, even if that node already has its even share of
+    // instances. They go before the remaining instances, because otherwise two instances would swap nodes with every
+    // plan. Returns the number assigned.
     private static int AssignToChosen(
         Assigner assigner, List<PolicyResource> instances, int maximumPerNode, int available)
     {

@@ -3,8 +3,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>Determines the order in which clone instances are assigned. Instances with the strongest claim to stay on
-/// their node come first.</summary>
+/// <summary>Determines the order in which clone instances are assigned. Healthy instances that are active on an allowed
+/// node come first, so that they can stay there.</summary>
 internal static class InstanceOrder
 {
     /// <summary>Sorts instances into assignment order. The sort is stable.</summary>

@@ -11,8 +11,8 @@ namespace Ha.Policy.Scheduling.Placement;
 /// pattern or set, and nodes by name or rule.</summary>
 internal static class LocationConstraints
 {
-    /// <summary>The ID prefix of the constraints generated for one-time moves. Configured IDs must not use
-    /// it.</summary>
+    /// <summary>The ID prefix of the location constraints that are generated while a requested move is in progress. IDs
+    /// in the configuration must not start with it.</summary>
     public const string MovePrefix = "one-time-move-";
 
     public static void Unpack(PolicyRun run, LocationConstraint location)
@@ -188,11 +188,13 @@ internal static class LocationConstraints
         Origin = origin,
         Code = id.StartsWith(MovePrefix, StringComparison.Ordinal) ? Cause.Move : Cause.Location,
 
-        // Started and Unpromoted apply to all roles, because an instance must pass through them before it is promoted.
+        // A constraint for the role Started or Unpromoted applies to all roles, because an instance passes through
+        // those roles before it is promoted.
         Role = ValueText.RoleOf(role) is var parsed && parsed is Role.Promoted or Role.Stopped ? parsed : Role.Unknown,
     };
 
-    // Returns a note for constraints that Pacemaker's move and ban commands create and leave in the configuration.
+    // Returns a message suffix if the constraint was left in the configuration by Pacemaker's move or ban command;
+    // otherwise an empty string.
     private static string LeftoverNote(string id) =>
         id.StartsWith("cli-ban-", StringComparison.Ordinal) ? ", which an earlier ban left behind"
         : id.StartsWith("cli-prefer-", StringComparison.Ordinal) ? ", which an earlier move left behind"

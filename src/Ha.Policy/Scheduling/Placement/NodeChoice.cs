@@ -30,8 +30,8 @@ internal static class NodeChoice
         {
             chosen = best;
 
-            // Keep the current node if its score equals the best. Instances of a globally unique clone were already
-            // offered their current node.
+            // Keep the current node if its score equals the best. Skip this for instances of a globally unique clone,
+            // because InstanceAssignment has already tried their current node.
             if (resource.Parent is not { Clone.IsGloballyUnique: true } && table[best.Index] > 0
                 && Places.CanRun(best) && current is not null && table.Has(current.Index)
                 && Places.CanRun(current) && table[current.Index] == table[best.Index])

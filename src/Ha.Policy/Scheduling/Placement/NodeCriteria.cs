@@ -5,8 +5,8 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>Applies the node scores that precede assignment: shutdown locks, location constraints, stickiness,
-/// migration thresholds and exclusive discovery.</summary>
+/// <summary>Computes the node scores that are known before any resource is assigned: those from shutdown locks,
+/// location constraints, stickiness, migration thresholds and exclusive discovery.</summary>
 internal static class NodeCriteria
 {
     public static void Apply(PolicyRun run)
@@ -79,8 +79,8 @@ internal static class NodeCriteria
             return;
         }
 
-        // Fence devices and remote connections are never locked. A guest node's connection is, because it stays with
-        // its locked container.
+        // Shutdown locks never apply to fence devices or to the connections of remote nodes. A guest node's connection
+        // is locked, because it stays with its locked container.
         if (!resource.IsPrimitive || resource.IsFencingDevice || resource.RemoteNode is { IsGuest: false })
         {
             return;

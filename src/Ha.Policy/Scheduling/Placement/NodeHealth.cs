@@ -40,8 +40,8 @@ internal static class NodeHealth
         }
     }
 
-    // Skip a bundle's guest nodes for other resources. Otherwise a health score such as node-health-base would allow
-    // every resource on them.
+    // True if the node is a bundle's guest node and the resource is not part of a bundle. Such a resource gets no
+    // health score there, because any score, such as node-health-base, would allow it on the node.
     private static bool IsReservedForBundle(PolicyResource resource, PolicyNode node) =>
         NodeAttributes.IsOfBundle(node) && !NodeAttributes.IsBundled(resource);
 
@@ -83,8 +83,8 @@ internal static class NodeHealth
                 continue;
             }
 
-            // A numeric value counts as the worst color whose score it does not exceed. It never counts as yellow if
-            // yellow and green have the same score.
+            // A numeric value counts as red if it is at most the red score, and as yellow if it is at most the yellow
+            // score. It never counts as yellow if yellow and green have the same score.
             var score = Of(run, value, strategy, hasScores);
             if (ValueText.Same(value, "yellow"))
             {

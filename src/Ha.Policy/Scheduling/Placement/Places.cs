@@ -25,8 +25,9 @@ internal static class Places
         return false;
     }
 
-    /// <summary>Returns the node that counts as the resource's current one: the source of a partial migration, else the
-    /// first online and clean node if the resource does not require fencing, else the first active node.</summary>
+    /// <summary>Returns the resource's current node; null if it is not active. During a partial migration this is the
+    /// source node. Otherwise it is the first node where the resource is active. For a resource that does not require
+    /// fencing, a node that is online and not unclean is preferred.</summary>
     public static PolicyNode? Current(PolicyResource resource)
     {
         if (resource.ActiveOn.Count == 0)
@@ -145,6 +146,7 @@ internal static class Places
         return false;
     }
 
-    /// <summary>Returns the parent's score table, which also counts the instances on each node.</summary>
+    /// <summary>Returns the score table of the instance's clone or bundle, which also counts the instances assigned to
+    /// each node.</summary>
     public static NodeTable TopTable(PolicyResource instance) => (instance.Parent ?? instance).Allowed;
 }

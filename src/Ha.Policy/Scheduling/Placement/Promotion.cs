@@ -101,8 +101,8 @@ internal static class Promotion
         }
     }
 
-    // Sorts the instances by promotion priority. The clone's score table is reused for the promoted role: it receives
-    // the instances' priorities and the scores of that role's colocations.
+    // Sorts the instances by promotion priority. From here on, the clone's score table holds scores for the promoted
+    // role: each instance's priority and the scores of that role's colocations are added to it.
     private static void Sort(PolicyRun run, PolicyResource clone)
     {
         if (clone.Clone!.IsPromotionSorted)

@@ -38,8 +38,8 @@ internal static class PromotionScores
         }
     }
 
-    // A newly started daemon has no promotion scores yet. An instance that it found promoted stays promoted until the
-    // agent has had time to set its score, so a daemon restart causes no failover.
+    // True if the instance is promoted on a node whose daemon has just started and has no promotion scores yet. The
+    // instance stays promoted until the agent has had time to set its score, so a daemon restart causes no failover.
     private static bool IsAwaitingScore(PolicyRun run, PolicyResource instance, PolicyNode node)
     {
         if (!run.IsLive || instance.Role != Role.Promoted || !instance.ActiveOn.Contains(node)
@@ -90,8 +90,9 @@ internal static class PromotionScores
             : null;
     }
 
-    // For an anonymous clone, a node's score applies to the instance active there or, if none is, to any instance once
-    // the clone has been probed there. Before any probe, scores apply on all nodes.
+    // True if the node's promotion score applies to this instance. In an anonymous clone, the score belongs to the
+    // instance that is active on the node. If none is, it applies to any instance once the clone has been probed there.
+    // For an instance that has not been probed anywhere, the scores of all nodes apply.
     private static bool Applies(PolicyRun run, PolicyResource instance, PolicyNode node)
     {
         if (!instance.Allowed.Has(node.Index) || instance.Allowed[node.Index] < 0)

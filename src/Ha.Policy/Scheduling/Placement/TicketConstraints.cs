@@ -96,8 +96,8 @@ internal static class TicketConstraints
             return;
         }
 
-        // A ticket for the promoted role does not stop the resource unless loss-policy is stop. The promotion is
-        // prevented later instead.
+        // Losing a ticket that only the promoted role needs does not stop the resource, unless loss-policy is stop. The
+        // Promotion class prevents the promotion instead.
         var stops = ticket.Role != Role.Promoted || ticket.LossPolicy == "stop";
         if (ticket.State is { IsGranted: true })
         {

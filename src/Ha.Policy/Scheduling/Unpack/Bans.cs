@@ -28,8 +28,8 @@ internal static class Bans
         }
     }
 
-    /// <summary>Bans a resource from all nodes. Its descendants are banned only during assignment, so no nodes are
-    /// added to their score tables here.</summary>
+    /// <summary>Bans a resource from all nodes. Unlike <see cref="Add"/>, this leaves the score tables of its
+    /// descendants unchanged; they are banned during assignment.</summary>
     /// <param name="run">The scheduler run.</param>
     /// <param name="resource">The resource.</param>
     /// <param name="code">A <see cref="Cause"/> code.</param>

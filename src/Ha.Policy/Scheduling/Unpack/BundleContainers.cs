@@ -5,8 +5,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>Generates the container and IP address resources for a bundle replica. The parameters must not change by a
-/// single character, because recorded digests depend on them.</summary>
+/// <summary>Generates the container and IP address resources for a bundle replica. The generated parameters must stay
+/// identical between versions, because a changed parameter digest restarts the container.</summary>
 internal static class BundleContainers
 {
     private const string KeyFile = "/etc/pacemaker/authkey";
@@ -129,7 +129,8 @@ internal static class BundleContainers
             text.Append(' ').Append(options);
         }
 
-        // Append the space even if there are no hosts, because recorded digests depend on it.
+        // Append the space even if there are no host entries. Omitting it would change the parameter digest and restart
+        // the container.
         text.Append(' ').Append(hosts);
         return (text.ToString(), folders.ToString());
     }

@@ -121,7 +121,7 @@ internal static class BundleReading
 
     private static int ReplicaCountOf(Bundle bundle)
     {
-        // A higher count is assumed to be a typo.
+        // Caps the number of replicas. A higher configured value is assumed to be a typo.
         const int MaxReplicas = 300;
         var promoted = PromotedMaxOf(bundle);
         var count = ValueText.Number(bundle.Container.GetValueOrDefault("replicas"), promoted > 0 ? promoted : 1);
@@ -131,8 +131,8 @@ internal static class BundleReading
     private static string NameOf(Bundle bundle, int number) =>
         string.Create(CultureInfo.InvariantCulture, $"{bundle.Id}-{number}");
 
-    // Creates the clone of the bundled primitive. A promotable one keeps the legacy suffix "-master", because existing
-    // history uses that ID.
+    // Creates the clone of the bundled primitive. A promotable clone keeps Pacemaker's old ID suffix "-master", because
+    // existing operation history uses that ID.
     private static bool ReadInner(ResourceReading reading, PolicyResource resource, Bundle bundle, Primitive inner)
     {
         var settings = resource.Bundle!;

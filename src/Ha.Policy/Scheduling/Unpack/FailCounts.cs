@@ -23,8 +23,8 @@ internal static class FailCounts
         PolicyRun run, PolicyResource resource, PolicyNode node, bool isEffective, bool withLaunched) =>
         Of(run, resource, node, isEffective, withLaunched, null);
 
-    /// <summary>Returns a resource's fail count on a node and the time of its last failure, in the context of one
-    /// history entry.</summary>
+    /// <summary>Returns a resource's fail count on a node and the time of its last failure, for use while a history
+    /// entry is evaluated.</summary>
     /// <param name="run">The scheduler run.</param>
     /// <param name="resource">A primitive.</param>
     /// <param name="node">The node.</param>

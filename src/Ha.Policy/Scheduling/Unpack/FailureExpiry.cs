@@ -28,8 +28,8 @@ internal static class FailureExpiry
             isExpired = run.Now >= entry.LastChange + resource.FailureTimeout && !IsKept(run, resource, entry);
             (unexpired, var last) = FailCounts.Of(run, resource, node, isEffective: true, withLaunched: false, entry);
 
-            // A fail count expires one second after its timeout. A running cluster replans only on request, so request
-            // it for that second.
+            // A fail count expires one second after its timeout. A running cluster has no periodic recheck, so request
+            // the new plan for exactly that second.
             var end = last + resource.FailureTimeout + (run.IsLive ? 1 : 0);
             if (unexpired > 0 && end > run.Now)
             {
@@ -83,8 +83,8 @@ internal static class FailureExpiry
                 && entry.ExitCode is 0 or 7 or 8 or 190 or 191);
     }
 
-    /// <summary>After assignment, checks the failures whose parameters depend on placement. Bans from those failures
-    /// remain in effect for this plan.</summary>
+    /// <summary>Schedules clearing of the failures whose parameters have changed, if those parameters depend on
+    /// placement. This runs after assignment, so the bans from those failures remain in effect for this plan.</summary>
     public static void CheckDeferred(PolicyRun run)
     {
         foreach (var (resource, node, entry) in run.DeferredFailures)

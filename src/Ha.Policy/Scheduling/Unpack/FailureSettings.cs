@@ -104,8 +104,8 @@ internal static class FailureSettings
             : FailureResponse.Block;
     }
 
-    // Returns the configured response; null to use the default if none is set or the value is invalid for this
-    // operation.
+    // Returns the configured on-fail response. Returns null, which selects the default, if none is set or the value is
+    // invalid for this operation.
     private static FailureResponse? Checked(
         PolicyRun run, PolicyResource resource, string task, TimeSpan interval, OperationDefinition? definition,
         string? written)

@@ -3,7 +3,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>Marks nodes whose state cannot be trusted for fencing. Source: Pacemaker Explained, "Fencing".</summary>
+/// <summary>Marks nodes as unclean and records why they must be fenced. Source: Pacemaker Explained,
+/// "Fencing".</summary>
 internal static class FencingRequests
 {
     /// <summary>Requests fencing of a node.</summary>
@@ -48,7 +49,8 @@ internal static class FencingRequests
         node.FencingReason ??= reason;
         node.IsFencingDelayed |= isDelayed && !node.IsRemoteKind;
 
-        // Create the action now to fix its position in the action list. Whether it is required is decided later.
+        // Create the fencing action now, which determines its position in the action list. Whether it is required is
+        // decided later.
         FenceActions.Get(run, node, null, isOptional: true, reason);
     }
 
@@ -63,8 +65,9 @@ internal static class FencingRequests
     private static bool IsGuestWithoutContainer(PolicyNode node) =>
         node.IsRemoteKind && node.RemoteResource is { IsRemoved: true, Launcher: null, IsRemovedLaunched: true };
 
-    /// <summary>Returns true if an unrunnable stop makes the node unclean. With fencing disabled, the cluster waits for
-    /// a remote node instead, because its connection may recover on another host and the stop can then run.</summary>
+    /// <summary>Returns true if the node becomes unclean when a stop cannot run on it. The exception is a remote node
+    /// with fencing disabled. The cluster waits for such a node, because its connection may recover on another host and
+    /// the stop can then run.</summary>
     public static bool IsLostWithoutStop(PolicyRun run, PolicyNode node) =>
         run.Options.IsFencingEnabled || node.RemoteResource is null;
 }

@@ -91,7 +91,8 @@ internal static class GuestConnections
         };
     }
 
-    // Rules are ignored here, because the nodes must be known before any rule can be evaluated.
+    // Adds the guest connection that a container's remote-node meta attribute defines, if any. Rules in the meta
+    // attributes are ignored, because the nodes must be known before any rule can be evaluated.
     private static void Add(List<GuestConnection> guests, HashSet<string> taken, Primitive container)
     {
         string? name = null;

@@ -106,7 +106,8 @@ internal static class HistoryOrder
         return ComparePending(one, other);
     }
 
-    // A pending operation may have been superseded, so compare transition numbers.
+    // Compares a pending entry with a completed one. The pending operation may have been superseded, so their
+    // transition numbers decide.
     private static int ComparePending(HistoryEntry one, HistoryEntry other)
     {
         if (!TryDecode(one, out var oneId, out var oneOwner) || !TryDecode(other, out var otherId, out var otherOwner))

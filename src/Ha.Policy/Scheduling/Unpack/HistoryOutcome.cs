@@ -44,8 +44,8 @@ internal static class HistoryOutcome
         }
         else if (resource.HistoryId.Contains(':', StringComparison.Ordinal) && !resource.IsGloballyUnique)
         {
-            // A legacy status recorded this anonymous instance with a number. Once it is stopped, it uses the plain ID
-            // again.
+            // Older Pacemaker versions record anonymous instances with an instance number. Once such an instance is
+            // stopped, it uses the ID without the number again.
             resource.HistoryId = resource.Source.Id;
             resource.IsHistoryFound = false;
         }

@@ -3,8 +3,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
 
-/// <summary>Reads the operation histories of all nodes, in dependency order. Used only while the CIB is
-/// unpacked.</summary>
+/// <summary>Reads the operation histories of all nodes. A remote or guest node's history is read after the histories
+/// that show the state of its connection. Used only while the CIB is unpacked.</summary>
 internal sealed class HistoryReading(PolicyRun run, ResourceReading resources)
 {
     private readonly InstanceFinding _instances = new(run, resources);
@@ -13,8 +13,9 @@ internal sealed class HistoryReading(PolicyRun run, ResourceReading resources)
 
     public PolicyRun Run => run;
 
-    /// <summary>Reads every unread history whose node is ready, given what is known so far.</summary>
-    /// <param name="isLast">True to also read the histories of nodes that are not ready.</param>
+    /// <summary>Makes one pass over the nodes and reads each unread history that can be interpreted yet (see
+    /// <see cref="IsReady"/>).</summary>
+    /// <param name="isLast">True to read all remaining histories regardless.</param>
     /// <returns>True if any history was read, which may make further nodes ready.</returns>
     public bool ReadRound(bool isLast)
     {
@@ -56,8 +57,9 @@ internal sealed class HistoryReading(PolicyRun run, ResourceReading resources)
     /// <summary>Records a container that must be stopped because a resource in it failed.</summary>
     public void StopContainer(PolicyResource container) => _containersToStop.Add(container);
 
-    // Remote and guest nodes are ready once their connection is known to be started. Without fencing, offline nodes are
-    // skipped, so that active clone instances get the lower instance numbers.
+    // True if the node's history can be read now. A remote or guest node is ready once its connection is known to be
+    // started. Without fencing, offline nodes are skipped, so that active clone instances get the lower instance
+    // numbers.
     private bool IsReady(PolicyNode node)
     {
         var connection = node.RemoteResource;

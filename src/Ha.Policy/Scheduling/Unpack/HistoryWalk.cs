@@ -151,7 +151,8 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
             2 or 3 or 4 or 5 => HardError(entry, isExpired),
             7 => status,
 
-            // Any other exit code is a failure, even if a recorded simulation lists it as expected.
+            // Any other exit code is a failure, even if a history entry written by a simulation lists it as the
+            // expected one.
             _ => OperationStatus.Error,
         };
         return new ClassifiedResult(status, exitCode, expected, wasUnexpected);
@@ -322,8 +323,8 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
                 : $"its {entry.Operation} failed on {node.Name}, and it is not connected again yet";
             if (resource.NextRole == Role.Unknown)
             {
-                // Do this even if the connection's host is offline, because the remote node goes down with the
-                // connection.
+                // Stop the resource even if it is a connection whose host is offline, because the remote node goes down
+                // with the connection.
                 resource.NextRole = Role.Stopped;
                 resource.NextRoleReason = "failure";
             }

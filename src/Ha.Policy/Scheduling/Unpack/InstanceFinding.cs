@@ -14,7 +14,7 @@ internal sealed class InstanceFinding(PolicyRun run, ResourceReading resources)
         var found = run.Find(id) ?? ByHistoryId(id);
         if (found is null)
         {
-            // An anonymous clone always has an instance 0, whatever number the history uses.
+            // The history may use any instance number for an anonymous clone. Look up instance 0, which always exists.
             found = run.Find(FailCounts.WithoutNumber(id) + ":0");
             if (found is null || found.IsGloballyUnique)
             {
@@ -83,7 +83,8 @@ internal sealed class InstanceFinding(PolicyRun run, ResourceReading resources)
             {
                 if (place == node && MemberOf(instance, id) is { } member)
                 {
-                    // A second history for the same clone on one node dates from when the clone was globally unique.
+                    // The instance is already active on this node, so this is a second history for the same clone. It
+                    // dates from when the clone was globally unique, and is given a surplus instance.
                     if (member.ActiveOn.Count > 0)
                     {
                         isFreeUsable = false;
@@ -107,8 +108,9 @@ internal sealed class InstanceFinding(PolicyRun run, ResourceReading resources)
 
         found ??= isFreeUsable ? free : null;
 
-        // If the resource does not require fencing, a history on an offline or unclean node does not use up an
-        // instance, unless clone-max equals the number of nodes.
+        // A history on an offline or unclean node gets a surplus instance, so that the regular one stays free for
+        // another node. This applies only if the resource does not require fencing and clone-max differs from the
+        // number of nodes.
         if (found is not null && found.Requires != Requirement.Fencing && (!node.IsOnline || node.IsUnclean)
             && !node.IsGuest && clone.Clone!.Max != run.Nodes.Count)
         {

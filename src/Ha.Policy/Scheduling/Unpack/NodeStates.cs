@@ -25,8 +25,8 @@ internal static class NodeStates
             }
         }
 
-        // Repeat, because a remote node's history can be read only after other histories show that its connection is
-        // up.
+        // Read the histories in repeated passes, because a remote node's history can be read only after other histories
+        // show that its connection is up.
         while (histories.ReadRound(isLast: false))
         {
         }
@@ -220,7 +220,7 @@ internal static class NodeStates
     }
 
     // Marks a member without a running daemon as pending. In a running cluster the daemon is assumed to be restarting,
-    // so the node is treated as in maintenance mode: its resources and their dependents keep running, and nothing moves
+    // so the node is treated as in maintenance mode. Its resources and their dependents keep running, and nothing moves
     // to or from it. A node that was stopping its resources for shutdown or fencing is treated as in standby instead.
     private static void SetPending(PolicyRun run, PolicyNode node)
     {
@@ -232,7 +232,8 @@ internal static class NodeStates
         node.IsStandby |= !keepsRunning;
     }
 
-    // The node was not expected to be up, so if it is partly up, it is treated as joining.
+    // Handles a node that was not expected to be up. If it is in the membership or its daemon is running, it is treated
+    // as still joining.
     private static void ReadUnexpected(PolicyRun run, PolicyNode node, NodeState state)
     {
         if (IsPendingTooLong(run, state))
@@ -266,7 +267,8 @@ internal static class NodeStates
     private static bool IsShutdownRequested(PolicyNode node) =>
         node.Attribute("shutdown") is { } value && value != "0";
 
-    // The attribute is either a boolean or the time of the request.
+    // True if the node's "terminate" attribute requests fencing. The value is either a boolean or the Unix time of the
+    // request.
     private static bool IsTerminationRequested(PolicyNode node)
     {
         var value = node.Attribute("terminate");

@@ -29,8 +29,8 @@ internal static class NodesView
         return count;
     }
 
-    /// <summary>Marks a node as unseen until its status is read, and as unclean if startup-fencing applies. A remote
-    /// node without a connection is skipped.</summary>
+    /// <summary>Gives a node the state that it has until its status entry is read: unknown, and also unclean if
+    /// startup-fencing applies. A remote node without a connection is skipped.</summary>
     public static void PrepareFencing(PolicyRun run, PolicyNode node)
     {
         if (node.IsRemoteKind && node.RemoteResource is null)
@@ -42,7 +42,8 @@ internal static class NodesView
         node.IsUnseen = true;
     }
 
-    /// <summary>Returns the unconfigured nodes that come from bundles and from removed connections.</summary>
+    /// <summary>Returns the nodes that have no entry in the configuration: the guest nodes of bundles, and the nodes of
+    /// removed remote connections.</summary>
     public static IEnumerable<PolicyNode> ImplicitNodesOf(PolicyRun run) =>
         run.Cib.Configuration.Resources.SelectMany(BundleReading.NodeNamesOf)
             .Concat(run.FormerConnections)

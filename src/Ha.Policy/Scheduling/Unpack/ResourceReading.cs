@@ -194,7 +194,8 @@ internal sealed class ResourceReading
             node.IsShuttingDown = true;
             _run.HasRemoteNodes = true;
 
-            // Allow the removed resources that are added later on this node.
+            // Removed resources that are found later in the history may be active on this node, so include it in their
+            // score tables.
             _implicitNodes.Remove(node);
         }
 
@@ -334,7 +335,7 @@ internal sealed class ResourceReading
         }
     }
 
-    // Detects a cycle in which a container would run inside its own resource.
+    // True if inner is outer or runs, directly or indirectly, inside it. This detects cycles of containers.
     private static bool LivesIn(PolicyResource inner, PolicyResource outer)
     {
         for (var each = inner; each is not null; each = each.Launcher)

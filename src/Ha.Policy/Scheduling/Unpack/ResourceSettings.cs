@@ -10,8 +10,8 @@ internal static class ResourceSettings
 {
     private static readonly string[] s_agentsWithInstances = ["ocf", "ha", "stonith"];
 
-    /// <summary>Collects the meta attributes in order of precedence: the element's XML attributes (used by very old
-    /// CIBs), its own attribute sets, its parent's, then the resource defaults.</summary>
+    /// <summary>Collects a resource's meta attributes. In order of precedence they come from the XML attributes of its
+    /// element (used by very old CIBs), its own attribute sets, its parent, and the resource defaults.</summary>
     public static void ReadMeta(PolicyRun run, PolicyResource resource)
     {
         var meta = resource.Meta;
@@ -197,7 +197,8 @@ internal static class ResourceSettings
         resource.RemoteReconnectMs = (int)Math.Min(ValueText.Milliseconds(reconnect, 0), int.MaxValue);
         if (resource.RemoteReconnectMs > 0)
         {
-            // The failure must expire when the next connection attempt is due.
+            // A connection's failure must expire when the next connection attempt is due, so reconnect_interval
+            // replaces failure-timeout.
             resource.FailureTimeout = resource.RemoteReconnectMs / 1000;
         }
     }

@@ -7,8 +7,8 @@ namespace Ha.Policy.Scheduling.Unpack;
 /// configuration".</summary>
 internal static class TemplateCompletion
 {
-    /// <summary>Returns the primitive merged with its template. Its own attribute sets come last so that they take
-    /// precedence, and its own operations replace the template's with the same name and role.</summary>
+    /// <summary>Returns the primitive merged with its template. The primitive's attribute sets come last, so they take
+    /// precedence. Its operations replace those of the template that have the same name and role.</summary>
     public static Primitive Complete(Primitive primitive, Dictionary<string, Template> templates)
     {
         if (primitive.TemplateId is null || !templates.TryGetValue(primitive.TemplateId, out var template))

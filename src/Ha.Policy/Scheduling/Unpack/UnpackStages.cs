@@ -4,7 +4,7 @@ using Ha.Policy.Scheduling.Model;
 namespace Ha.Policy.Scheduling.Unpack;
 
 /// <summary>Unpacks the CIB into the current cluster state: options, nodes, resources with their instances, and
-/// operation history. Makes no scheduling decisions. Start reading this directory here.</summary>
+/// operation history. Makes no scheduling decisions. This is the entry point of the Unpack directory.</summary>
 internal static class UnpackStages
 {
     public static PolicyRun Read(Cib cib, long now, bool withScores, bool withReasons, bool isLive)

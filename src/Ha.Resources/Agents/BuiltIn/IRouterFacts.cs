@@ -14,8 +14,8 @@ public interface IRouterFacts
     /// <summary>True if the cluster engine reports that this partition has quorum.</summary>
     bool IsQuorate { get; }
 
-    /// <summary>True if an unresponsive node is fenced before its grant (its permission to be the active router) counts
-    /// as expired.</summary>
+    /// <summary>True if fencing is enabled. An unresponsive node then keeps its permission to be the active router (its
+    /// grant) until it has been fenced.</summary>
     bool IsFencingEnabled { get; }
 
     /// <summary>The sorted names of all configured nodes.</summary>

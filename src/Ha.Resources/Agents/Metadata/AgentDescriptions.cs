@@ -5,10 +5,10 @@ using Ha.Resources.Linux.Processes;
 namespace Ha.Resources.Agents.Metadata;
 
 /// <summary>Fetches the metadata of the agents installed on this host.</summary>
-/// <param name="ocfRoot">OCF_ROOT.</param>
+/// <param name="ocfRoot">The OCF root directory, such as /usr/lib/ocf.</param>
 /// <param name="fenceFolder">The directory of the fence agents.</param>
 /// <param name="initFolder">The directory of the init scripts.</param>
-/// <param name="runFolder">/run, which contains systemd's sockets.</param>
+/// <param name="runFolder">The runtime directory that contains systemd's sockets, normally /run.</param>
 public sealed class AgentDescriptions(string ocfRoot, string fenceFolder, string initFolder, string runFolder)
 {
     /// <summary>The default timeout for fetching an agent's metadata.</summary>

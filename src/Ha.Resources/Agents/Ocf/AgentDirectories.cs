@@ -7,7 +7,7 @@ public static class AgentDirectories
         | UnixFileMode.GroupRead | UnixFileMode.GroupExecute | UnixFileMode.OtherRead | UnixFileMode.OtherExecute;
 
     /// <summary>Creates the directory for the agents' runtime files (HA_RSCTMP).</summary>
-    /// <param name="runFolder">/run.</param>
+    /// <param name="runFolder">The parent directory, normally /run.</param>
     /// <returns>An error message, or empty on success.</returns>
     public static string Create(string runFolder)
     {

@@ -3,7 +3,7 @@ namespace Ha.Resources.Agents.Systemd;
 /// <summary>Restarts a systemd unit that the daemon depends on. systemd may not do so itself: the unit may have no
 /// <c>Restart=</c> setting, and <c>Requires=</c> starts it only when the daemon's unit starts.</summary>
 /// <param name="unit">The unit's name.</param>
-/// <param name="runFolder">/run, or a substitute for it.</param>
+/// <param name="runFolder">The runtime directory that contains systemd's sockets, normally /run.</param>
 public sealed class NeededUnit(string unit, string runFolder = SystemdBus.DefaultRunDirectory)
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(5);

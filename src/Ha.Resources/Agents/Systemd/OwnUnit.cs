@@ -30,9 +30,9 @@ public static class OwnUnit
 
     /// <summary>Returns the current job of the daemon's own unit. Call this after receiving SIGTERM, because systemd
     /// creates the job before it sends the signal.</summary>
-    /// <param name="runFolder">/run, or a substitute for it.</param>
-    /// <param name="needed">A unit that the daemon cannot work without, or null. If it is also being stopped or
-    /// restarted, a restart is reported as a stop.</param>
+    /// <param name="runFolder">The runtime directory that contains systemd's sockets, normally /run.</param>
+    /// <param name="needed">A unit that the daemon cannot work without, or null. If that unit is also being stopped or
+    /// restarted, a restart of the daemon is reported as a stop.</param>
     /// <returns>The kind of job, within one second.</returns>
     public static async Task<OwnUnitJob> Job(string runFolder = SystemdBus.DefaultRunDirectory, string? needed = null)
     {

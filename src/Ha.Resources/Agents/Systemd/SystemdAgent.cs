@@ -3,10 +3,10 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Agents.Systemd;
 
-/// <summary>Runs systemd units as resources. Each operation submits a job and tracks it through D-Bus signals. If the
-/// connection breaks, as it does when systemd re-executes or the bus restarts, the agent reconnects within the
-/// operation's timeout and rereads the unit's state, so missed signals do no harm.</summary>
-/// <param name="runFolder">/run, or a substitute for it.</param>
+/// <summary>Runs systemd units as resources. Each operation submits a job and tracks it through D-Bus signals. The
+/// connection breaks when systemd re-executes or the bus restarts. The agent then reconnects and rereads the unit's
+/// state, so missed signals do no harm.</summary>
+/// <param name="runFolder">The runtime directory that contains systemd's sockets, normally /run.</param>
 public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunDirectory) : IResourceAgents, IDisposable
 {
     /// <summary>The maximum number of jobs that one operation may submit. More than one is normally needed only after a
@@ -81,9 +81,9 @@ public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunDirecto
         };
     }
 
-    /// <summary>Returns advice on what to change so that only the cluster controls a unit, one sentence per problem.
-    /// Returns none if systemd does not respond in time.</summary>
-    /// <param name="type">The unit's name as written in the agent name.</param>
+    /// <summary>Returns the changes needed so that only the cluster controls a unit, one sentence per problem. Returns
+    /// an empty list if systemd does not respond in time.</summary>
+    /// <param name="type">The unit's name as it appears after "systemd:" in the configuration.</param>
     public async Task<ValueList<string>> Advice(string type, TimeSpan timeout, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);

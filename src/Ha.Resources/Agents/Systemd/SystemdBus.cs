@@ -3,9 +3,9 @@ using Ha.Resources.Linux.Dbus;
 
 namespace Ha.Resources.Agents.Systemd;
 
-/// <summary>A minimal D-Bus client for the systemd manager. It prefers systemd's private socket to the system bus,
-/// which can be restarted and which stops early during a host shutdown. Source: org.freedesktop.systemd1(5).</summary>
-/// <param name="runFolder">/run.</param>
+/// <summary>A minimal D-Bus client for the systemd manager. It prefers systemd's private socket, because the system bus
+/// can be restarted and stops early during a host shutdown. Source: org.freedesktop.systemd1(5).</summary>
+/// <param name="runFolder">The runtime directory that contains systemd's sockets, normally /run.</param>
 internal sealed class SystemdBus(string runFolder) : IDisposable
 {
     /// <summary>The default directory for runtime state, which contains systemd's sockets.</summary>

@@ -5,7 +5,7 @@ namespace Ha.Resources.Agents.Systemd;
 
 /// <summary>Creates systemd scopes, which are units for processes that systemd did not start itself. Source:
 /// systemd.scope(5).</summary>
-/// <param name="runFolder">/run, or a substitute for it.</param>
+/// <param name="runFolder">The runtime directory that contains systemd's sockets, normally /run.</param>
 internal sealed class SystemdScopes(string runFolder) : IDisposable
 {
     /// <summary>The slice in which the scopes are created, which is the same as for the host's services.</summary>
@@ -92,8 +92,9 @@ internal sealed class SystemdScopes(string runFolder) : IDisposable
         return false;
     }
 
-    // At host shutdown, the scope is stopped after the daemon, which first moves or stops the resource, and before the
-    // targets that the daemon depends on. Delegate lets the daemon create child cgroups in the scope.
+    // Returns the scope's properties. Before and After order the host shutdown: the daemon stops first, so that it can
+    // move or stop the resource, then the scope, then the basic and network targets. Delegate lets the daemon create
+    // child cgroups in the scope.
     private static ValueList<DbusValue> PropertiesOf(string resource, int process, ResourceLimits limits) =>
     [
         Property("PIDs", new DbusValue.Array("u", [DbusValue.Of((uint)process)])),

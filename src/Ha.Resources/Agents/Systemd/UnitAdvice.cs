@@ -35,8 +35,8 @@ internal static class UnitAdvice
                 + $"systemctl disable --now {trigger.Name}");
         }
 
-        // A generator recreates its "enabled-runtime" link at each boot, so the advice is to disable the unit that the
-        // link is attached to.
+        // A systemd generator recreates an "enabled-runtime" link at each boot, so disabling the unit would not last.
+        // In that case, advise disabling the unit that pulls it in.
         var starters = around.Starters.Where(IsEnabled).ToList();
         if (unit.FileState == "enabled" || (unit.FileState == "enabled-runtime" && around.Starters.IsEmpty))
         {

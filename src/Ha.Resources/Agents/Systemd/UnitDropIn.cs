@@ -1,8 +1,8 @@
 namespace Ha.Resources.Agents.Systemd;
 
-/// <summary>The systemd drop-in that the cluster adds to a unit while running it. It makes systemd stop the unit after
-/// the daemon at host shutdown, so that the daemon can move or stop the unit first, and it disables systemd's automatic
-/// restarts. The file is under /run, so a reboot removes it.</summary>
+/// <summary>The systemd drop-in that the cluster adds to a unit while running it. The drop-in disables systemd's
+/// automatic restarts. It also makes systemd stop the unit after the daemon at host shutdown, so that the daemon can
+/// move or stop the unit first. The file is under /run, so a reboot removes it.</summary>
 internal static class UnitDropIn
 {
     /// <summary>The name of the daemon's own unit.</summary>

@@ -5,11 +5,11 @@ namespace Ha.Resources.Agents.Systemd;
 
 /// <summary>Executes one operation on one systemd unit: reads the unit's state, submits jobs and waits, as
 /// <see cref="UnitMachine"/> directs.</summary>
-/// <param name="runFolder">/run.</param>
+/// <param name="runFolder">The runtime directory under which drop-ins are written, normally /run.</param>
 /// <param name="action">The action, such as start, stop or monitor.</param>
 /// <param name="named">The unit's name in the cluster configuration, which may be an alias.</param>
-/// <param name="keepStopped">True if a unit that is found stopped must stay stopped, so that its trigger units are
-/// stopped too.</param>
+/// <param name="keepStopped">True to also stop the unit's triggers (socket, timer and path units) if the unit is found
+/// stopped, so that it stays stopped.</param>
 /// <param name="limit">Canceled when the operation times out.</param>
 internal sealed class UnitRun(
     SystemdBus bus, string runFolder, string action, string named, bool keepStopped, CancellationToken limit)
@@ -165,8 +165,8 @@ internal sealed class UnitRun(
         return null;
     }
 
-    // ha.service may begin to stop after the stop job was submitted. The job then waits for the daemon to exit, so it
-    // is resubmitted without dependencies.
+    // Resubmits a pending stop job if ha.service has begun to stop in the meantime. The job would otherwise wait for
+    // the daemon to exit; the new job ignores dependencies.
     private async Task<UnitProgress> AfterWait(DbusConnection connection, UnitProgress progress) =>
         progress is UnitProgress.Submitted && action == OperationName.Stop && !_ignoresOrdering
             && await OwnUnitStops(connection)

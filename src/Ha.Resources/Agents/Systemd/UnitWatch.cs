@@ -3,8 +3,9 @@ using Ha.Resources.Linux.Dbus;
 
 namespace Ha.Resources.Agents.Systemd;
 
-/// <summary>Detects through D-Bus signals when a running unit stops being active. An event only triggers a monitor.
-/// Each watch fires once, and is set up again after a monitor has found the unit running.</summary>
+/// <summary>Detects through D-Bus signals when a running unit stops being active. Such an event is not treated as a
+/// failure; it only makes a monitor run at once. Each watch fires once, and is set up again after a monitor has found
+/// the unit running.</summary>
 internal sealed class UnitWatch
 {
     // Maps a unit's D-Bus object path to its resource ID.
@@ -40,8 +41,9 @@ internal sealed class UnitWatch
         }
     }
 
-    // Signals are handled in the watch's filter rather than queued, so that none is dropped in a burst. If the
-    // connection ends, events may be missed, so every watched resource is monitored, which also reconnects.
+    // Handles signals until the connection ends. They are handled in the watch's filter rather than queued, so that
+    // none is dropped in a burst. After the connection has ended, signals may have been missed, so a monitor is
+    // triggered for every watched resource. Those monitors also reconnect.
     private async Task Listen(DbusConnection connection)
     {
         using (var watch = connection.Watch(OnSignal))

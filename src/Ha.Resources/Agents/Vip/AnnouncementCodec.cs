@@ -27,9 +27,9 @@ internal static class AnnouncementCodec
     public static byte[] GratuitousArp(IPAddress address, PhysicalAddress mac) =>
         Arp(address, mac, RequestOperation, namesTarget: false);
 
-    /// <summary>Builds a gratuitous ARP reply with the MAC address as both sender and target. Hosts accept it like a
-    /// request, and even a host that still has the address does not answer it. This behavior was measured; RFC 5227,
-    /// section 3, explains why requests are normally used.</summary>
+    /// <summary>Builds a gratuitous ARP reply with the MAC address as both sender and target. In tests, hosts accepted
+    /// it like a request, and even a host that still had the address did not answer it. RFC 5227, section 3, explains
+    /// why requests are normally used.</summary>
     public static byte[] ArpReply(IPAddress address, PhysicalAddress mac) =>
         Arp(address, mac, ReplyOperation, namesTarget: true);
 

@@ -4,9 +4,9 @@ using System.Net.Sockets;
 
 namespace Ha.Resources.Agents.Vip;
 
-/// <summary>Sends "tickle ACKs" so that clients notice a failover immediately. The client answers the out-of-window ACK
-/// with an ACK of its own, and this host's kernel, which has no such connection, resets it. Otherwise the client would
-/// wait seconds for its next retransmission.</summary>
+/// <summary>Sends "tickle ACKs" so that clients notice a failover immediately. A client answers such an out-of-window
+/// ACK with an ACK of its own. This host's kernel has no such connection, so it replies with a reset. Otherwise the
+/// client would wait seconds for its next retransmission.</summary>
 public static class TickleAck
 {
     private const int HeaderBytes = 20;

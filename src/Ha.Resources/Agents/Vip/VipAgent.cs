@@ -330,9 +330,9 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
 
         public CancellationToken Ended => _end.Token;
 
-        /// <summary>Assigns the address, first removing any entries for it that are permanent or have another interface
-        /// or prefix length. A permanent entry would outlive the lease, and its route would expire with the
-        /// lease.</summary>
+        /// <summary>Assigns the address. Existing entries for it are removed first if they are permanent, or have
+        /// another interface or prefix length. Renewing a permanent entry would not work: the address would outlive the
+        /// lease, while its route would expire.</summary>
         /// <returns>0 on success, otherwise an errno value.</returns>
         public int Assign()
         {

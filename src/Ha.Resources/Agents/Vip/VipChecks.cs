@@ -28,8 +28,9 @@ internal static class VipChecks
                 && (!place.Address.IsIPv6LinkLocal || (place.Device == 0 && !IsPermanent(one)))))),
     ];
 
-    /// <summary>True if the entry is the host's own address: it is permanent, and is either used for cluster
-    /// communication or has no other permanent primary address of its kind on the interface.</summary>
+    /// <summary>True if the entry is the host's own address rather than a virtual IP. Such an address is permanent. In
+    /// addition, it is either used for cluster communication, or its interface has no other permanent primary address
+    /// of the same family and scope.</summary>
     public static bool IsHostsOwn(VipTarget place, AddressMessage form, IEnumerable<AddressMessage> all) =>
         IsPermanent(form)
         && (place.RingAddresses().Contains(form.Address)

@@ -30,7 +30,7 @@ internal sealed class PortProbe(WorkloadPlan plan, TimeProvider time)
     {
         while (!await TryConnect(host).WaitAsync(cancel))
         {
-            // Retry: no node holds the virtual IP at the moment, or the packet went to its previous holder.
+            // Retry: no node holds the virtual IP at the moment, or the SYN went to the node that held it before.
         }
     }
 

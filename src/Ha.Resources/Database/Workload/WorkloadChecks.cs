@@ -3,9 +3,9 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Database.Workload;
 
-/// <summary>Pure checks of a failover test's history. Every acknowledged row must exist exactly once, from a timeline
-/// that survived; no former primary may acknowledge a write after its successor has; and no read may return less than
-/// was seen before.</summary>
+/// <summary>Pure checks of a failover test's history. Every acknowledged row must exist exactly once, with the timeline
+/// on which it was acknowledged. No former primary may acknowledge a write after its successor has. No read may miss a
+/// row that a client saw earlier.</summary>
 public static class WorkloadChecks
 {
     /// <summary>Checks the history and returns the violations and statistics.</summary>
@@ -121,8 +121,8 @@ public static class WorkloadChecks
         return (Named(backward), Named(early));
     }
 
-    // For one writer: the highest row number that any client observed, the highest that was acknowledged, and the
-    // latest timeline on which the highest observed number was seen.
+    // What clients have seen of one writer's rows. Number is the highest row number that was read or acknowledged, and
+    // Timeline is the latest timeline on which that row was seen. Acknowledged is the highest acknowledged row number.
     private readonly record struct Observed(int Number, int Acknowledged, int Timeline)
     {
         public Observed With(Observed other) => new(

@@ -2,9 +2,9 @@ using Ha.Resources.Linux.Processes;
 
 namespace Ha.Resources.Linux.Cgroups;
 
-/// <summary>Keeps cgroup migrations fast while a series of operations is running. After an idle period, the kernel
-/// waits for an RCU grace period before moving a process, which adds about 15 ms to each failover step; right after
-/// another move it does not wait. This class therefore repeatedly moves the daemon into the cgroup that it is already
+/// <summary>Keeps it fast to move processes between cgroups during a transition. After an idle period, the kernel waits
+/// for an RCU grace period before it moves a process, which adds about 15 ms to each failover step. Right after another
+/// move it does not wait. This class therefore repeatedly moves the daemon into the cgroup that it is already
 /// in.</summary>
 /// <remarks>The favordynmods mount option has the same effect permanently, but setting it is up to the host's
 /// administrator.</remarks>
@@ -13,13 +13,15 @@ internal sealed class CgroupAttachWarmer(TimeProvider time)
     // Shorter than an RCU grace period, after which the kernel returns to the slow path.
     private const int IntervalMs = 3;
 
-    // How long to keep warming after a request. If an agent takes longer than this, the extra 15 ms is insignificant.
+    // How long the repeated moves continue after a call of KeepWarm. If an agent takes longer than this, the extra 15
+    // ms for an RCU grace period is insignificant.
     private static readonly TimeSpan s_length = TimeSpan.FromMilliseconds(500);
 
     private long _askedAt;
     private bool _isOn;
 
-    /// <summary>Starts or extends the warming, because operations are about to run. Returns immediately.</summary>
+    /// <summary>Starts or prolongs the repeated moves that keep cgroup migration fast. Called when operations are about
+    /// to run. Returns immediately.</summary>
     public void KeepWarm()
     {
         Volatile.Write(ref _askedAt, time.GetTimestamp());

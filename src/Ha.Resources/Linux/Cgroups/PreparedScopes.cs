@@ -16,8 +16,8 @@ internal sealed class PreparedScopes(SystemdScopes scopes, Func<string, string> 
 
     private const int SleepSeconds = 10;
 
-    // systemd kills a process that enters a scope it has just found empty, so a scope is not used shortly before its
-    // placeholder process exits.
+    // How long a prepared scope may be used. The limit ends before the placeholder process exits, because systemd kills
+    // a process that enters a scope that systemd has just found empty.
     private static readonly TimeSpan s_usable = TimeSpan.FromSeconds(SleepSeconds - 2);
 
     private readonly Lock _gate = new();

@@ -11,7 +11,7 @@ namespace Ha.Resources.Linux.Cgroups;
 /// <param name="Pages">The resident set size in pages, including shared pages.</param>
 internal sealed record ProcessStat(int Id, int Parent, string Name, long StartedAt, long Pages)
 {
-    // PF_EXITING.
+    // PF_EXITING, the bit in the flags field of /proc/PID/stat that marks an exiting process.
     private const long Exiting = 4;
 
     /// <summary>True if the process is exiting: the kernel is tearing it down, which can block on disk I/O.</summary>

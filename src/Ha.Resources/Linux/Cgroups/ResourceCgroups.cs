@@ -37,7 +37,7 @@ public sealed class ResourceCgroups : IDisposable
 
     /// <summary>Detects the host's cgroup and systemd setup.</summary>
     /// <param name="node">This node's name.</param>
-    /// <param name="runFolder">/run, or a substitute for it.</param>
+    /// <param name="runFolder">The runtime directory that contains systemd's sockets, normally /run.</param>
     /// <param name="happened">Called with a resource's ID when one of its processes has exited, so that a monitor runs
     /// immediately.</param>
     public ResourceCgroups(string node, string runFolder, Action<string> happened, TimeProvider time)
@@ -77,8 +77,8 @@ public sealed class ResourceCgroups : IDisposable
         }
     }
 
-    /// <summary>Keeps cgroup migrations fast, because a transition is running and its next action may be on this node.
-    /// Returns immediately.</summary>
+    /// <summary>Keeps it fast to move processes between cgroups (see <see cref="CgroupAttachWarmer"/>). Called during a
+    /// transition, whose next action may run on this node. Returns immediately.</summary>
     public void KeepWarm() => _warmer.KeepWarm();
 
     /// <summary>Returns the cgroup handle for an operation that is about to run.</summary>

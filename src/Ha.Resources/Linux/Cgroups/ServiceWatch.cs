@@ -3,8 +3,8 @@ using Ha.Resources.Linux.Processes;
 namespace Ha.Resources.Linux.Cgroups;
 
 /// <summary>Detects immediately when one of a service's main processes exits, its cgroup becomes empty, or the OOM
-/// killer strikes. An event only triggers a monitor. Each watch fires once, and is set up again after a monitor has
-/// found the service running.</summary>
+/// killer kills a process in it. Such an event is not treated as a failure; it only makes a monitor run at once. Each
+/// watch fires once, and is set up again after a monitor has found the service running.</summary>
 /// <param name="happened">Called with the resource's ID. It must not block.</param>
 /// <param name="time">The clock for rate-limiting repeated events.</param>
 internal sealed unsafe class ServiceWatch(Action<string> happened, TimeProvider time) : IDisposable

@@ -11,10 +11,11 @@ namespace Ha.Resources.Linux.Dbus;
 /// <summary>A D-Bus connection over a Unix socket, either to a message bus or directly to a peer. When it breaks, all
 /// pending calls and watches are notified, and it cannot be used again. Source: D-Bus specification, "Authentication
 /// protocol" (EXTERNAL) and "Message bus messages".</summary>
-/// <remarks>Tmds.DBus.Protocol 0.95.2 was measured as a replacement. It sends Hello directly after BEGIN, and the
-/// private socket of systemd 252 stalls when it reads both at once: 69 of 100 reconnects hung on a loaded host, against
-/// 0 of 200 with this client. A stream that rewrites the library's handshake avoids that, but depends on the library's
-/// internal write order, and adds 1 MB of resident memory and 20 ms of CPU time at first use.</remarks>
+/// <remarks>The library Tmds.DBus.Protocol (0.95.2) is not used because it sends Hello directly after BEGIN, and the
+/// private socket of systemd 252 stalls when it reads both at once. On a loaded host, 69 of 100 reconnects hung with
+/// the library, and 0 of 200 with this client. Rewriting the library's handshake in a wrapper stream avoids the stall,
+/// but depends on the library's internal write order. The library also adds 1 MB of resident memory and 20 ms of CPU
+/// time at first use.</remarks>
 internal sealed class DbusConnection : IDisposable
 {
     /// <summary>The number of signals that a watch buffers. Older ones can be dropped because callers reread the
@@ -255,9 +256,9 @@ internal sealed class DbusConnection : IDisposable
         }
     }
 
-    // EXTERNAL authentication: the user ID must match the socket's peer credentials. BEGIN is sent together with AUTH,
-    // and the first message only after the reply, because systemd does not process a message that arrives in the same
-    // read as BEGIN until more bytes arrive.
+    // Performs EXTERNAL authentication, in which the user ID must match the socket's peer credentials. BEGIN is sent
+    // together with AUTH, but the first message is sent only after the reply. If a message arrives in the same read as
+    // BEGIN, systemd does not process it until more bytes arrive.
     private static async Task<string> Authenticate(Socket socket, CancellationToken cancel)
     {
         var user = Libc.geteuid().ToString(CultureInfo.InvariantCulture);

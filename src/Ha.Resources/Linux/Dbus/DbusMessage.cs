@@ -18,7 +18,7 @@ internal enum DbusKind : byte
     Signal = 4,
 }
 
-/// <summary>A D-Bus message.</summary>
+/// <summary>A decoded D-Bus method call, reply, error or signal: its header fields and its arguments.</summary>
 internal sealed record DbusMessage
 {
     public required DbusKind Kind { get; init; }

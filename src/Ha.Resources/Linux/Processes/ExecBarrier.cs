@@ -16,9 +16,9 @@ internal sealed partial record ExecBarrier(string Path, IReadOnlyList<string> Ar
 
     private static ReadOnlySpan<byte> NativeProgram => "\u007fELF"u8;
 
-    /// <summary>Returns a barrier for the program, or null if the program must be started without one. A shell would
-    /// drop environment variables whose names are not valid shell identifiers, and would hide the errno of a failed
-    /// exec.</summary>
+    /// <summary>Returns a barrier for the program, or null if wrapping it in a shell would change the outcome. That is
+    /// the case if an environment variable's name is not a valid shell identifier, because the shell would drop it. It
+    /// is also the case if the program cannot be executed, because the shell would hide the errno.</summary>
     public static ExecBarrier? For(
         string path, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> environment) =>
         environment.Keys.All(name => Variable().IsMatch(name)) && CanRun(path)
